@@ -3,12 +3,8 @@ package io.synap.alerting.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -21,10 +17,6 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.logs.descriptor.LogFields;
@@ -32,6 +24,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of alert rules. Immutable. */
@@ -117,8 +110,8 @@ public final class AlertRuleDescriptors {
             ID,
             TYPE,
             RULE_SETTINGS,
-            CREATED_MS,
-            UPDATED_MS,
+            LogFields.CREATED_MS,
+            LogFields.UPDATED_MS,
             STATE,
             FIRING,
             integer("pending", "The number of alerts that wait for the end of for_ms."),
@@ -165,27 +158,27 @@ public final class AlertRuleDescriptors {
                     "logs.create_alert_rule", "Creates an alert rule.")
             .takes(ID, TYPE, RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
-            .at(post(PROJECT_PATH + "/alerts/rules").status(201));
+            .at(Route.post(PROJECT_PATH + "/alerts/rules").status(201));
     public static final CommandSpec LIST_ALERT_RULES = ALL.read(
                     "logs.list_alert_rules", "Lists the alert rules of a project.")
-            .takes(filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, CREATED_MS), LIST_OPTIONS)
+            .takes(filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogFields.CREATED_MS), LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(ALERT_RULE_TYPE, "The rules."))
-            .at(get(PROJECT_PATH + "/alerts/rules"));
+            .at(Route.get(PROJECT_PATH + "/alerts/rules"));
     public static final CommandSpec GET_ALERT_RULE = ALL.read(
                     "logs.get_alert_rule", "Shows an alert rule with its state.")
             .takes(ID)
             .answers(ALERT_RULE_TYPE)
-            .at(get(PROJECT_PATH + "/alerts/rules/{id}"));
+            .at(Route.get(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec UPDATE_ALERT_RULE = ALL.configure(
                     "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
             .takes(ID, optional(TYPE), RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
-            .at(put(PROJECT_PATH + "/alerts/rules/{id}"));
+            .at(Route.put(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
-            .answers(ID, WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/alerts/rules/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
             .takes(optional(ID, TYPE), RULE_SETTINGS)
@@ -197,12 +190,12 @@ public final class AlertRuleDescriptors {
                     flag(
                             "partial",
                             "Whether records were left out, because the time was up or they are not processed yet."))
-            .at(post(PROJECT_PATH + "/alerts/dry-run"));
+            .at(Route.post(PROJECT_PATH + "/alerts/dry-run"));
     public static final CommandSpec LIST_ALERTS = ALL.read(
                     "logs.list_alerts", "Lists the alerts that are pending or firing.")
-            .takes(filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS), LIST_OPTIONS)
+            .takes(filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS), LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
-            .at(get(PROJECT_PATH + "/alerts"));
+            .at(Route.get(PROJECT_PATH + "/alerts"));
 
     private AlertRuleDescriptors() {}
 }

@@ -3,12 +3,8 @@ package io.synap.alerting.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
 import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -17,10 +13,6 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.logs.descriptor.LogFields;
@@ -28,6 +20,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.net.URL;
 import java.time.Duration;
 
@@ -74,7 +67,7 @@ public final class NotificationDescriptors {
             optional(ROOM, URL, TO),
             ATTEMPTS_MAX,
             BACKOFF_MS,
-            CREATED_MS,
+            LogFields.CREATED_MS,
             integer("waiting", "The notifications in its queue."),
             integer("dead_letters", "The notifications that it has given up."),
             integer("dead_letters_dropped", "The dead letters that were removed because there were too many."),
@@ -101,26 +94,26 @@ public final class NotificationDescriptors {
                     "logs.create_channel", "Creates a channel for the notifications of alerts.")
             .takes(ID, TYPE, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE, optional(SECRET))
-            .at(post(PROJECT_PATH + "/alerts/channels").status(201));
+            .at(Route.post(PROJECT_PATH + "/alerts/channels").status(201));
     public static final CommandSpec LIST_CHANNELS = ALL.read("logs.list_channels", "Lists the channels of a project.")
-            .takes(filters(ID, TYPE, CREATED_MS), LIST_OPTIONS)
+            .takes(filters(ID, TYPE, LogFields.CREATED_MS), LIST_OPTIONS)
             .answers(LogFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
-            .at(get(PROJECT_PATH + "/alerts/channels"));
+            .at(Route.get(PROJECT_PATH + "/alerts/channels"));
     public static final CommandSpec GET_CHANNEL = ALL.read(
                     "logs.get_channel", "Shows a channel with the state of its queue.")
             .takes(ID)
             .answers(ALERT_CHANNEL_TYPE)
-            .at(get(PROJECT_PATH + "/alerts/channels/{id}"));
+            .at(Route.get(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec UPDATE_CHANNEL = ALL.configure(
                     "logs.update_channel", "Changes those settings of a channel that are given.")
             .takes(ID, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE)
-            .at(put(PROJECT_PATH + "/alerts/channels/{id}"));
+            .at(Route.put(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec DELETE_CHANNEL = ALL.configure(
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
-            .answers(ID, WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/alerts/channels/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
             .takes(NOTIFICATION_ID)
@@ -129,35 +122,35 @@ public final class NotificationDescriptors {
                     string("status", "How the attempt has ended within 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
                     optional(string("error", "Why it has failed.")))
-            .at(post(PROJECT_PATH + "/alerts/channels/{id}/test"));
+            .at(Route.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
                     "logs.list_dead_notifications", "Lists what a channel has not delivered.")
-            .takes(ID, filters(MESSAGE_ID, REASON, ERROR_TEXT, DIED_MS), LIST_OPTIONS)
+            .takes(ID, filters(MESSAGE_ID, REASON, LogFields.ERROR_TEXT, DIED_MS), LIST_OPTIONS)
             .answers(LogFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
-            .at(get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .at(Route.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
                     "logs.redrive_notifications", "Sends the dead letters of a channel again.")
             .takes(ID, optional(MESSAGE_IDS))
-            .answers(ENTRY_COUNT)
-            .at(post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
+            .answers(LogFields.ENTRY_COUNT)
+            .at(Route.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
     public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = ALL.configure(
                     "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
             .takes(ID)
-            .answers(ENTRY_COUNT)
-            .at(delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .answers(LogFields.ENTRY_COUNT)
+            .at(Route.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec CREATE_SILENCE = ALL.configure(
                     "logs.create_silence", "Holds back the notifications of some alerts for a time.")
             .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
             .answers(ALERT_SILENCE_TYPE)
-            .at(post(PROJECT_PATH + "/alerts/silences").status(201));
+            .at(Route.post(PROJECT_PATH + "/alerts/silences").status(201));
     public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
             .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
             .answers(LogFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
-            .at(get(PROJECT_PATH + "/alerts/silences"));
+            .at(Route.get(PROJECT_PATH + "/alerts/silences"));
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
-            .answers(ID, WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/alerts/silences/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/alerts/silences/{id}"));
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")
             .takes(
@@ -173,7 +166,7 @@ public final class NotificationDescriptors {
                             NOTIFICATION),
                     LIST_OPTIONS)
             .answers(LogFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
-            .at(get(PROJECT_PATH + "/alerts/history"));
+            .at(Route.get(PROJECT_PATH + "/alerts/history"));
 
     private NotificationDescriptors() {}
 }

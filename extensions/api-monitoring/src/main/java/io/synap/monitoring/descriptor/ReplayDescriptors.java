@@ -1,13 +1,6 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
-import static io.synap.protocol.command.CommandTrait.SLOW;
-import static io.synap.protocol.command.CommandTrait.WAITS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -18,23 +11,20 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.extension.command.ExtensionFields;
 import io.synap.logs.descriptor.LogFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of request snapshots and their replay. Immutable. */
 public final class ReplayDescriptors {
@@ -44,7 +34,7 @@ public final class ReplayDescriptors {
     public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
-            field("status", anyOf(STRING, INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
+            field("status", anyOf(STRING, JsonType.INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
     public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.")
             .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
@@ -57,7 +47,7 @@ public final class ReplayDescriptors {
             "target",
             "A base URL whose host is in replay.allowed_hosts. That of a project is the default of its replays; empty"
                     + " for none.");
-    public static final Field HEADERS = map("headers", ANY, "Sets headers, and removes those that are null.");
+    public static final Field HEADERS = map("headers", JsonType.ANY, "Sets headers, and removes those that are null.");
     public static final Field BODY_ENCODING =
             string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
     public static final Field REDACTED = string(
@@ -103,7 +93,7 @@ public final class ReplayDescriptors {
                     "Whether the status, the media type, and the paths in JSON with their types are the same. False if"
                             + " a body is cut."),
             flag("same_values", "Whether the bodies were compared, and no value has changed."),
-            map("status", INTEGER, "The status, as recorded and as replayed."),
+            map("status", JsonType.INTEGER, "The status, as recorded and as replayed."),
             map("content_type", STRING, "The media type, as recorded and as replayed."),
             array(
                     "added",
@@ -182,13 +172,13 @@ public final class ReplayDescriptors {
                                     "Only snapshots that contain all these words, also in their query and"
                                             + " their bodies."),
                             ORDER_BY,
-                            ORDER,
+                            ExtensionFields.ORDER,
                             RequestRecordDescriptors.LIMIT,
                             ExtensionFields.OFFSET.about("The number of snapshots to skip."),
-                            CURSOR),
-                    FILTER_OPERATORS)
+                            ExtensionFields.CURSOR),
+                    ExtensionCommands.FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
-            .at(get("/api/v1/replay"));
+            .at(Route.get("/api/v1/replay"));
     public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
             .takes(ID)
             .answers(
@@ -202,15 +192,15 @@ public final class ReplayDescriptors {
                     flag("body_truncated", "Whether the real body was longer."),
                     flag("body_binary", "Whether the body is left out, because it is no text."),
                     RESPONSE)
-            .at(get("/api/v1/replay/{id}"));
+            .at(Route.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
-            .answers(ID, WAS_DELETED)
-            .at(delete("/api/v1/replay/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete("/api/v1/replay/{id}"));
     public static final CommandSpec SEND = ALL.write(
                     "replay.send", "Sends a snapshot to a target, and compares the responses.")
             .on(PermissionDomain.REPLAY)
-            .with(SLOW, WAITS)
+            .with(CommandTrait.SLOW, CommandTrait.WAITS)
             .takes(
                     ID,
                     optional(
@@ -237,16 +227,16 @@ public final class ReplayDescriptors {
                             STRING,
                             "The headers and parameters that were left out because of their placeholders."),
                     field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
-            .at(post("/api/v1/replay/{id}/replay"));
+            .at(Route.post("/api/v1/replay/{id}/replay"));
     public static final CommandSpec GET_SETTINGS = SCOPED.read(
                     "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(get(PROJECT_PATH + "/replay"));
+            .at(Route.get(ExtensionCommands.PROJECT_PATH + "/replay"));
     public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
                     "replay.configure", "Changes those settings of a project's snapshots that are given.")
             .takes(optional(RULES, TARGET, IGNORE))
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(put(PROJECT_PATH + "/replay"));
+            .at(Route.put(ExtensionCommands.PROJECT_PATH + "/replay"));
 
     private ReplayDescriptors() {}
 

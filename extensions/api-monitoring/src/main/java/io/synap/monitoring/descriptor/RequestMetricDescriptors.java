@@ -1,15 +1,8 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.OFFSET;
-import static io.synap.extension.command.ExtensionFields.ORDER;
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.SEARCH;
 import static io.synap.logs.descriptor.LogFields.ERROR;
-import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -92,7 +85,7 @@ public final class RequestMetricDescriptors {
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
             type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
-            type("MetricPage", PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
+            type("MetricPage", LogFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
     private static final FieldSchema METRIC_RANGE_TYPE = type(
             "MetricRange",
             METRIC_START_DATE,
@@ -101,8 +94,8 @@ public final class RequestMetricDescriptors {
             integer("windowSize", "The length of a window in seconds."),
             string("level", "The coarsest windows that were read: minute, hour or day."));
     private static final FieldSchema METRIC_WINDOW_TYPE =
-            type("MetricWindow", PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
-    private static final FieldSchema WINDOW_STATUS_TYPE = type("WindowStatus", PROJECT, PROGRESS);
+            type("MetricWindow", ExtensionFields.PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
+    private static final FieldSchema WINDOW_STATUS_TYPE = type("WindowStatus", ExtensionFields.PROJECT, PROGRESS);
     private static final FieldSchema ENDPOINT_FILTERS = filters(RequestRecordDescriptors.SERVICE, METHOD, ENDPOINT);
     private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
             filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
@@ -110,12 +103,12 @@ public final class RequestMetricDescriptors {
             filters(FIGURES));
     private static final FieldSchema METRIC_LIST_OPTIONS = optional(
             SEARCH,
-            ORDER_BY,
-            ORDER,
+            ExtensionFields.ORDER_BY,
+            ExtensionFields.ORDER,
             ExtensionFields.LIMIT.about("The most items of a page."),
-            OFFSET,
-            CURSOR,
-            FILTER_OPERATORS);
+            ExtensionFields.OFFSET,
+            ExtensionFields.CURSOR,
+            ExtensionCommands.FILTER_OPERATORS);
     private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The figures of each endpoint.");
     private static final Field METRIC_METADATA = field("metadata", METRIC_PAGE_TYPE, "The position of this page.");
     public static final FieldSchema WINDOW_QUERY = FieldSchema.of(
@@ -131,7 +124,7 @@ public final class RequestMetricDescriptors {
             .at(get("/api/v1/monitor/metrics"));
     public static final CommandSpec GET_AGGREGATE = ALL.read(
                     "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
-            .takes(optional(RANGE, WINDOW_SIZE), ENDPOINT_FILTERS, optional(SEARCH), FILTER_OPERATORS)
+            .takes(optional(RANGE, WINDOW_SIZE), ENDPOINT_FILTERS, optional(SEARCH), ExtensionCommands.FILTER_OPERATORS)
             .answers(
                     array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
                     field("total", METRIC_SUMS_TYPE, "The whole range."),

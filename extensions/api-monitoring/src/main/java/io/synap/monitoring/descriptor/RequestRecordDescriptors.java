@@ -1,15 +1,9 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
 import static io.synap.extension.command.ExtensionCommands.shipperRoute;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.COUNT;
-import static io.synap.logs.descriptor.LogFields.ERRORS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -17,8 +11,6 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.extension.command.ExtensionFields;
@@ -86,8 +78,8 @@ public final class RequestRecordDescriptors {
             .answers(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
-                    ERRORS)
-            .at(post(PROJECT_PATH + "/requests").body(Route.Body.BYTES));
+                    LogFields.ERRORS)
+            .at(Route.post(ExtensionCommands.PROJECT_PATH + "/requests").body(Route.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(
             ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
                     .unnamed()
@@ -100,7 +92,7 @@ public final class RequestRecordDescriptors {
                     optional(PROJECT),
                     filters(FROM, TO),
                     optional(
-                            COUNT,
+                            LogFields.COUNT,
                             any("time_ms", "Only records with this value."),
                             any("method", "Only records with this value."),
                             any("endpoint", "Only records with this value."),
@@ -124,13 +116,13 @@ public final class RequestRecordDescriptors {
                             any("geo_source", "Only records with this value."),
                             ExtensionFields.SEARCH.about("Only records that contain all these words."),
                             string("order_by", "Only received_ms."),
-                            ORDER,
+                            ExtensionFields.ORDER,
                             LIMIT,
                             ExtensionFields.OFFSET.about("The number of records to skip."),
-                            CURSOR),
-                    FILTER_OPERATORS)
+                            ExtensionFields.CURSOR),
+                    ExtensionCommands.FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
-            .at(get("/api/v1/monitor/requests"));
+            .at(Route.get("/api/v1/monitor/requests"));
 
     private RequestRecordDescriptors() {}
 }

@@ -1,8 +1,6 @@
 package io.synap.monitoring.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.protocol.command.CommandTrait.SLOW;
-import static io.synap.protocol.command.CommandTrait.WAITS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -16,6 +14,7 @@ import static io.synap.protocol.command.Route.get;
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
@@ -77,7 +76,7 @@ public final class TraceDescriptors {
 
     public static final CommandSpec GET = ALL.read(
                     "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
-            .with(SLOW, WAITS)
+            .with(CommandTrait.SLOW, CommandTrait.WAITS)
             .takes(CORRELATION_ID, optional(PROJECT), filters(FROM, TO), optional(LIMIT, TIMEOUT_MS))
             .answers(
                     CORRELATION_ID,

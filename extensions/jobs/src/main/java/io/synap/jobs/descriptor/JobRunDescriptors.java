@@ -8,8 +8,6 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.Permission.READ;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.logs.descriptor.LogFields;
@@ -17,6 +15,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of job runs. Immutable. */
@@ -61,22 +60,22 @@ public final class JobRunDescriptors {
     public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job.")
             .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
             .answers(JOB_RUN_TYPE)
-            .at(post("/api/v1/jobs/{type}/run").status(202));
+            .at(Route.post("/api/v1/jobs/{type}/run").status(202));
     public static final CommandSpec REPORT = ALL.write(
                     "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
             .needs(READ)
             .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
             .answers(RUN_STATE)
-            .at(post("/api/v1/jobs/{type}/progress"));
+            .at(Route.post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the history of jobs, the newest first.")
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
             .answers(LogFields.pageOf(JOB_RUN_TYPE, "The runs."))
-            .at(get("/api/v1/jobs/runs"));
+            .at(Route.get("/api/v1/jobs/runs"));
     public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")
             .takes(ID)
             .answers(RUN_STATE, optional(RESULT))
-            .at(get("/api/v1/jobs/runs/{id}"));
+            .at(Route.get("/api/v1/jobs/runs/{id}"));
 
     private JobRunDescriptors() {}
 }

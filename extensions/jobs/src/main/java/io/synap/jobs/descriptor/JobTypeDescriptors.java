@@ -1,17 +1,11 @@
 package io.synap.jobs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.logs.descriptor.LogFields;
@@ -19,6 +13,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.net.URL;
 import java.time.Duration;
 
@@ -69,26 +64,26 @@ public final class JobTypeDescriptors {
                     "jobs.create_type", "Creates a type of job with its queue.")
             .takes(TYPE, HANDLER, JOB_SETTINGS)
             .answers(JOB_TYPE_TYPE, optional(SECRET))
-            .at(post("/api/v1/jobs").status(201));
+            .at(Route.post("/api/v1/jobs").status(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the figures of their queues.")
-            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LIST_OPTIONS)
+            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(JOB_TYPE_TYPE, "The types."))
-            .at(get("/api/v1/jobs"));
+            .at(Route.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
             .answers(JOB_TYPE_TYPE)
-            .at(get("/api/v1/jobs/{type}"));
+            .at(Route.get("/api/v1/jobs/{type}"));
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
                     "jobs.update_type", "Changes those settings of a type of job that are given.")
             .takes(TYPE, JOB_SETTINGS)
             .answers(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
-            .at(put("/api/v1/jobs/{type}"));
+            .at(Route.put("/api/v1/jobs/{type}"));
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
-            .answers(TYPE, WAS_DELETED)
-            .at(delete("/api/v1/jobs/{type}"));
+            .answers(TYPE, LogFields.WAS_DELETED)
+            .at(Route.delete("/api/v1/jobs/{type}"));
 
     private JobTypeDescriptors() {}
 }

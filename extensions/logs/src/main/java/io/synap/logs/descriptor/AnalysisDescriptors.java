@@ -5,24 +5,11 @@ import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.FROM;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.TO;
-import static io.synap.logs.descriptor.LogFields.BYTES;
-import static io.synap.logs.descriptor.LogFields.CLASS_EVIDENCE_TYPE;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.DELETED;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ERRORS;
-import static io.synap.logs.descriptor.LogFields.ERROR_TEXT;
-import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.LINES;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
-import static io.synap.logs.descriptor.LogFields.REMOVED;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -32,20 +19,16 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
-import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of analyses. Immutable. */
 public final class AnalysisDescriptors {
@@ -75,7 +58,7 @@ public final class AnalysisDescriptors {
     private static final FieldSchema ANALYSIS_SUMMARY_TYPE = type(
             "AnalysisSummary",
             integer("records", "The number of records."),
-            LINES,
+            LogFields.LINES,
             ANALYSIS_ERRORS,
             ProjectDescriptors.PATTERNS,
             integer("anomalies", "The number of anomalies."),
@@ -83,10 +66,10 @@ public final class AnalysisDescriptors {
             FIRST_MS,
             LAST_MS,
             PatternDescriptors.LEVELS,
-            map("classes", INTEGER, "The number of records of each class."),
+            map("classes", JsonType.INTEGER, "The number of records of each class."),
             string("partial", "Why not all records were read; null if they were.")
                     .orNull(),
-            array("limits_reached", STRING, "What was left out to bound the memory."));
+            array("limits_reached", JsonType.STRING, "What was left out to bound the memory."));
     private static final FieldSchema ANALYSIS_QUALITY_TYPE = type(
             "AnalysisQuality",
             number("score", "The completion times the mean of accuracy and confidence; 0 without records."),
@@ -102,14 +85,14 @@ public final class AnalysisDescriptors {
             PATTERN_ID,
             TEMPLATE,
             ENTRY_COUNT,
-            LEVEL,
+            LogFields.LEVEL,
             FIRST_MS,
             LAST_MS,
             string("example", "The start of a record."),
             string("category", "The class of the pattern; none if it reports no error."),
             string("severity", "How urgent the error is."),
             number("confidence", "The share of the evidence that is for the class."),
-            array("evidence", CLASS_EVIDENCE_TYPE, "What has decided the class."));
+            array("evidence", LogFields.CLASS_EVIDENCE_TYPE, "What has decided the class."));
     private static final FieldSchema ANALYSIS_STEP_TYPE = type(
             "AnalysisStep", PatternDescriptors.START_MS, PatternDescriptors.WIDTH_MS, ENTRY_COUNT, ANALYSIS_ERRORS);
     private static final FieldSchema ANALYSIS_RESULT_TYPE = type(
@@ -135,11 +118,11 @@ public final class AnalysisDescriptors {
             string("kind", "What it reads.").oneOf("file", "range", "room"),
             string("file", "The id of the file that it reads.").orNull(),
             string("room", "The room that it reads.").orNull(),
-            map("filters", ANY, "The filters of its request."),
+            map("filters", JsonType.ANY, "The filters of its request."),
             STATUS,
             integer("progress", "In percent. Only the leader knows it while the analysis runs."),
             ERROR,
-            CREATED_MS,
+            LogFields.CREATED_MS,
             integer("started_ms", "When its last attempt began.").orNull(),
             integer("ended_ms", "When it ended.").orNull(),
             integer("records", "The number of records that it has read.").orNull(),
@@ -151,11 +134,11 @@ public final class AnalysisDescriptors {
             "KeptAnalyses",
             ENTRY_COUNT,
             integer("count_max", "The most analyses of a project."),
-            BYTES,
+            LogFields.BYTES,
             integer("bytes_max", "The most bytes of a project's analyses."));
     private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
             "AnalysisPage",
-            PAGE_POSITION,
+            LogFields.PAGE_POSITION,
             field("kept", KEPT_ANALYSES_TYPE, "What the project keeps, with deleted analyses."));
     private static final FieldSchema ANALYSIS_PERFORMANCE_TYPE = type(
             "AnalysisPerformance",
@@ -195,11 +178,11 @@ public final class AnalysisDescriptors {
                     "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
             .takes(optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO), FindingDescriptors.BODY_FILTERS)
             .answers(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
-            .at(post(PROJECT_PATH + "/analyses").status(202));
+            .at(Route.post(PROJECT_PATH + "/analyses").status(202));
     public static final CommandSpec LIST_ANALYSES = SCOPED.read(
                     "logs.list_analyses", "Lists the analyses of a project, the newest first.")
             .takes(
-                    optional(DELETED, COUNT),
+                    optional(LogFields.DELETED, COUNT),
                     filters(
                             ID,
                             NAME,
@@ -207,28 +190,28 @@ public final class AnalysisDescriptors {
                             string("kind", "Only those of this kind: file, range or room."),
                             FILE,
                             ROOM,
-                            ERROR_TEXT,
+                            LogFields.ERROR_TEXT,
                             ProjectDescriptors.RECORDS,
-                            ERRORS,
+                            LogFields.ERRORS,
                             integer("anomalies", "Only those with so many anomalies."),
-                            CREATED_MS,
+                            LogFields.CREATED_MS,
                             FileUploadDescriptors.ENDED_MS),
-                    LIST_OPTIONS)
+                    LogFields.LIST_OPTIONS)
             .answers(
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),
                     ERROR,
                     field("metadata", ANALYSIS_PAGE_TYPE, "The position of this page."))
-            .at(get(PROJECT_PATH + "/analyses"));
+            .at(Route.get(PROJECT_PATH + "/analyses"));
     public static final CommandSpec GET_ANALYSIS = SCOPED.read(
                     "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
             .takes(ID)
             .answers(ANALYSIS_TYPE)
-            .at(get(PROJECT_PATH + "/analyses/{id}"));
+            .at(Route.get(PROJECT_PATH + "/analyses/{id}"));
     public static final CommandSpec DELETE_ANALYSIS = SCOPED.configure(
                     "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
-            .takes(ID, optional(HARD, CANCEL_ONLY))
-            .answers(ID, STATUS, WAS_DELETED, REMOVED)
-            .at(delete(PROJECT_PATH + "/analyses/{id}"));
+            .takes(ID, optional(LogFields.HARD, CANCEL_ONLY))
+            .answers(ID, STATUS, LogFields.WAS_DELETED, LogFields.REMOVED)
+            .at(Route.delete(PROJECT_PATH + "/analyses/{id}"));
     public static final CommandSpec COMPARE_ANALYSES = SCOPED.read(
                     "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
             .takes(ID, optional(EARLIER))
@@ -245,7 +228,7 @@ public final class AnalysisDescriptors {
                             DURATION_CHANGE_TYPE,
                             "Durations whose median or p95 has changed by a factor of 1.25."),
                     flag("partial", "Whether differences can be missing."))
-            .at(get(PROJECT_PATH + "/analyses/{id}/comparison"));
+            .at(Route.get(PROJECT_PATH + "/analyses/{id}/comparison"));
     public static final CommandSpec ANALYSIS_METRICS = ALL.read(
                     "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
             .takes(ID)
@@ -256,8 +239,8 @@ public final class AnalysisDescriptors {
                     field("summary", anyOf(ANALYSIS_SUMMARY_TYPE, NULL), "Its counts; null unless it is completed."),
                     field("quality", anyOf(ANALYSIS_QUALITY_TYPE, NULL), "Its quality; null unless it is completed."),
                     field("performance", ANALYSIS_PERFORMANCE_TYPE, "Its times and its size."))
-            .at(get("/api/v1/analyses/{id}/metrics"))
-            .at(get("/api/v1/analyses/{id}/performance-metrics"));
+            .at(Route.get("/api/v1/analyses/{id}/metrics"))
+            .at(Route.get("/api/v1/analyses/{id}/performance-metrics"));
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
             .answers(LogFields.SHIPPER_RESPONSE);

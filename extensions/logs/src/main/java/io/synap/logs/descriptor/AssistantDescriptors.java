@@ -1,9 +1,5 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.protocol.command.CommandTrait.SLOW;
-import static io.synap.protocol.command.CommandTrait.STREAMS;
-import static io.synap.protocol.command.CommandTrait.WAITS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -13,15 +9,15 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.RateLimitClass;
 
 /** The commands and fields of explanations and the chat. Immutable. */
@@ -52,7 +48,7 @@ public final class AssistantDescriptors {
             string("system", "The instructions."),
             string("message", "The evidence and the task."),
             integer("tokens", "The estimated tokens of both."),
-            map("redacted", INTEGER, "How many different values of each kind were replaced."));
+            map("redacted", JsonType.INTEGER, "How many different values of each kind were replaced."));
     private static final FieldSchema CHAT_MESSAGE_TYPE = type(
             "ChatMessage",
             string("role", "The author of the message.").oneOf("user", "assistant"),
@@ -65,8 +61,8 @@ public final class AssistantDescriptors {
                     string("answered_by", "Where the answer comes from.").oneOf("model", "rules"),
                     string("notice", "Why no model has answered.")),
             string("analysis", "The analysis that was used.").orNull(),
-            array("pattern_ids", STRING, "The patterns that the answer is mainly about."),
-            array("knowledge_ids", STRING, "The entries of the knowledge base that fit them."),
+            array("pattern_ids", JsonType.STRING, "The patterns that the answer is mainly about."),
+            array("knowledge_ids", JsonType.STRING, "The entries of the knowledge base that fit them."),
             optional(
                     string("provider", "Which one has answered."),
                     string("model", "Which one has answered."),
@@ -85,17 +81,17 @@ public final class AssistantDescriptors {
     public static final CommandSpec EXPLAIN = ALL.read(
                     "logs.explain", "Explains a pattern, an entry or an analysis, by a model or by rules.")
             .counts(RateLimitClass.AI)
-            .with(SLOW, STREAMS, WAITS)
+            .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
-            .at(post(PROJECT_PATH + "/explain").answersAs("application/json", "text/event-stream"));
+            .at(post(ExtensionCommands.PROJECT_PATH + "/explain").answersAs("application/json", "text/event-stream"));
     public static final CommandSpec CHAT = ALL.read(
                     "logs.chat", "Answers a question about an analysis, by a model or by rules.")
             .counts(RateLimitClass.AI)
-            .with(SLOW, STREAMS, WAITS)
+            .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
-            .at(post(PROJECT_PATH + "/chat").answersAs("text/event-stream", "application/json"));
+            .at(post(ExtensionCommands.PROJECT_PATH + "/chat").answersAs("text/event-stream", "application/json"));
 
     private AssistantDescriptors() {}
 }

@@ -7,8 +7,6 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.choice;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
@@ -16,6 +14,7 @@ import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of the built-in benchmark. Immutable. */
 public final class BenchmarkDescriptors {
@@ -67,25 +66,25 @@ public final class BenchmarkDescriptors {
     public static final CommandSpec START = WRITING.admin("benchmark.start", "Starts the built-in benchmark.")
             .takes(optional(FAMILIES, DURATION_MS, CLIENTS, VALUE_BYTES))
             .answers(BENCHMARK_TYPE)
-            .at(post("/api/v1/benchmarks").status(202));
+            .at(Route.post("/api/v1/benchmarks").status(202));
     public static final CommandSpec LIST = READING.admin(
                     "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
             .answers(array("benchmarks", BENCHMARK_TYPE, "The last 20 runs."))
-            .at(get("/api/v1/benchmarks"));
+            .at(Route.get("/api/v1/benchmarks"));
     public static final CommandSpec GET = READING.admin("benchmark.get", "Shows a run of the benchmark.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
-            .at(get("/api/v1/benchmarks/{id}"));
+            .at(Route.get("/api/v1/benchmarks/{id}"));
     public static final CommandSpec REPORT = READING.admin(
                     "benchmark.report", "Shows a run of the benchmark as a web page.")
             .unnamed()
             .takes(ID)
-            .at(get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
+            .at(Route.get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
     public static final CommandSpec CANCEL = WRITING.admin(
                     "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
-            .at(post("/api/v1/benchmarks/{id}/cancel"));
+            .at(Route.post("/api/v1/benchmarks/{id}/cancel"));
 
     private BenchmarkDescriptors() {}
 }

@@ -1,16 +1,10 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.logs.descriptor.LogFields.CATEGORY;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
 import static io.synap.logs.descriptor.LogFields.SEVERITY;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -19,10 +13,6 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
@@ -50,7 +40,7 @@ public final class ClassificationDescriptors {
             PatternDescriptors.CONFIDENCE,
             PatternDescriptors.EVIDENCE);
     private static final FieldSchema CLASS_CORRECTION_TYPE =
-            type("ClassCorrection", PATTERN_ID, TEMPLATE, CATEGORY, SEVERITY, CORRECTED_MS);
+            type("ClassCorrection", LogFields.PATTERN_ID, TEMPLATE, LogFields.CATEGORY, SEVERITY, CORRECTED_MS);
     private static final FieldSchema CLASS_RULE_TYPE = type(
             "ClassRule",
             ID,
@@ -72,42 +62,42 @@ public final class ClassificationDescriptors {
                     "logs.get_rules", "Shows the rules that classify the patterns of a project.")
             .takes(optional(BUILT_IN))
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(get(PROJECT_PATH + "/classes/rules"));
+            .at(Route.get(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec SET_RULES = ALL.configure("logs.set_rules", "Replaces the rules of a project.")
             .takes(optional(RULES, TEXT))
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(put(PROJECT_PATH + "/classes/rules"));
+            .at(Route.put(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec GET_RULES_FILE = ALL.read(
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .unnamed()
-            .takes(ANY_PARAMETERS, optional(BUILT_IN))
+            .takes(ExtensionCommands.ANY_PARAMETERS, optional(BUILT_IN))
             .answers(LogFields.SHIPPER_RESPONSE)
-            .at(get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
+            .at(Route.get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
             .unnamed()
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
+            .at(Route.put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
     public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
-            .takes(MESSAGE, optional(LEVEL, RULES, TEXT))
-            .answers(TEMPLATE, LEVEL, CLASSIFICATION)
-            .at(post(PROJECT_PATH + "/classes/test"));
+            .takes(MESSAGE, optional(LogFields.LEVEL, RULES, TEXT))
+            .answers(TEMPLATE, LogFields.LEVEL, CLASSIFICATION)
+            .at(Route.post(PROJECT_PATH + "/classes/test"));
     public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
                     "Sets the category or the severity of a pattern. Similar patterns learn from it.")
             .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
             .answers(CLASSIFICATION)
-            .at(put(PROJECT_PATH + "/patterns/{id}/correction"));
+            .at(Route.put(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec UNDO_CORRECTION = ALL.configure(
                     "logs.undo_correction", "Removes the correction of a pattern.")
             .takes(ID)
-            .answers(WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/patterns/{id}/correction"));
+            .answers(LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec LIST_CORRECTIONS = ALL.read(
                     "logs.list_corrections", "Lists the corrections of a project, the latest first.")
-            .takes(filters(CLASS_CORRECTION_TYPE), LIST_OPTIONS)
+            .takes(filters(CLASS_CORRECTION_TYPE), LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
-            .at(get(PROJECT_PATH + "/classes/corrections"));
+            .at(Route.get(PROJECT_PATH + "/classes/corrections"));
 
     private ClassificationDescriptors() {}
 }

@@ -2,8 +2,6 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.protocol.command.CommandTrait.STREAMS;
-import static io.synap.protocol.command.CommandTrait.WAITS;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
@@ -13,6 +11,7 @@ import static io.synap.protocol.command.Route.get;
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
@@ -44,7 +43,7 @@ public final class ExportDescriptors {
     private static final FieldSchema TABLE_OPTIONS = optional(TABLE, PARTIAL, REDACT);
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup()
-            .each(command -> command.with(STREAMS, WAITS)
+            .each(command -> command.with(CommandTrait.STREAMS, CommandTrait.WAITS)
                     .unnamed()
                     .answers(FieldSchema.ofValue(
                             ANY, "The file. A response that breaks is an export that has failed.")));

@@ -4,17 +4,8 @@ import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
 import static io.synap.extension.command.ExtensionFields.SEARCH;
-import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ID;
 import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.MESSAGE;
-import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
-import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
-import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.logs.descriptor.LogFields.SOURCE;
-import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.TIME_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -27,14 +18,13 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
@@ -128,15 +118,15 @@ public final class FindingDescriptors {
             number("factor", "From the first step to the last, along the trend."));
     private static final FieldSchema CHANGE_POINT_TYPE = type(
             "ChangePoint",
-            TIME_MS,
+            LogFields.TIME_MS,
             number("before_ms", "The geometric mean before or after the change."),
             number("after_ms", "The geometric mean before or after the change."));
     private static final FieldSchema BOTTLENECK_TYPE = type(
             "Bottleneck",
             PATTERN_ID,
-            TEMPLATE,
-            NAME,
-            ENTRY_COUNT,
+            LogFields.TEMPLATE,
+            LogFields.NAME,
+            LogFields.ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
             number("share", "The total as a share of that of all durations."),
             PERCENTILES,
@@ -173,16 +163,16 @@ public final class FindingDescriptors {
             integer("time_ms", "Its time on the timeline."),
             integer("logged_ms", "Its time by the clock of its source."),
             PROJECT,
-            SOURCE,
+            LogFields.SOURCE,
             string("record_id", "The id of the record."),
             LEVEL,
             PATTERN_ID,
-            MESSAGE,
+            LogFields.MESSAGE,
             integer("count", "The number of records of its pattern that it stands for."));
     private static final FieldSchema TIMELINE_SOURCE_TYPE = type(
             "TimelineSource",
             PROJECT,
-            SOURCE,
+            LogFields.SOURCE,
             string("name", "The name of the file.").orNull(),
             RECORDS,
             integer("first_ms", "The times of its first and its last record on the timeline."),
@@ -193,7 +183,7 @@ public final class FindingDescriptors {
     static final Field BOTTLENECKS =
             array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
     static final FieldSchema BODY_FILTERS =
-            optional(ID, LogFields.SEARCHABLE, SEARCH).withFilters();
+            optional(LogFields.ID, LogFields.SEARCHABLE, SEARCH).withFilters();
     private static final FieldSchema SCAN_OPTIONS =
             FieldSchema.of(optional(LIMIT, TIMEOUT_MS, FINDING_FROM, FINDING_TO), BODY_FILTERS);
     private static final FieldSchema CORRELATION_OPTIONS =
@@ -209,7 +199,7 @@ public final class FindingDescriptors {
 
     public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
                     "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
-            .takes(optional(FINDING_LIMIT), RECORD_SELECTION)
+            .takes(optional(FINDING_LIMIT), LogFields.RECORD_SELECTION)
             .answers(
                     BOTTLENECKS,
                     integer("series", "How many there are, also beyond the limit."),
@@ -217,7 +207,7 @@ public final class FindingDescriptors {
                             "omitted_durations",
                             "Durations that were not counted, because there were more than 500 series."),
                     flag("timed_out", "Whether the reading has stopped after 10 seconds."))
-            .at(get(PROJECT_PATH + "/bottlenecks"));
+            .at(Route.get(PROJECT_PATH + "/bottlenecks"));
     public static final CommandSpec FIND_ANOMALIES = ALL.read(
                     "logs.find_anomalies", "Finds what is unusual in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
@@ -228,21 +218,21 @@ public final class FindingDescriptors {
                     FINDING_RECORDS,
                     integer("window_ms", "The length of the windows in which counts were compared."),
                     COMPLETENESS)
-            .at(post(PROJECT_PATH + "/anomalies"));
+            .at(Route.post(PROJECT_PATH + "/anomalies"));
     public static final CommandSpec FIND_CORRELATIONS = ALL.read(
                     "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
             .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
             .answers(CORRELATION_RESULT)
-            .at(post(PROJECT_PATH + "/correlations"));
+            .at(Route.post(PROJECT_PATH + "/correlations"));
     public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
                     "logs.find_error_correlations", "Finds what comes before and after errors.")
             .takes(
                     CORRELATION_OPTIONS,
                     optional(LIMIT, TIMEOUT_MS),
-                    filters(FINDING_FROM, FINDING_TO, ID),
-                    RECORD_FILTERS)
+                    filters(FINDING_FROM, FINDING_TO, LogFields.ID),
+                    LogFields.RECORD_FILTERS)
             .answers(CORRELATION_RESULT)
-            .at(get(PROJECT_PATH + "/error-correlations"));
+            .at(Route.get(PROJECT_PATH + "/error-correlations"));
     public static final CommandSpec MULTI_LOG = ALL.read(
                     "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
             .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
@@ -253,7 +243,7 @@ public final class FindingDescriptors {
                     array("sources", TIMELINE_SOURCE_TYPE, "The sources and files, the reference first."),
                     array("entries", TIMELINE_ENTRY_TYPE, "The important entries of all, in the order of time."),
                     COMPLETENESS)
-            .at(post(PROJECT_PATH + "/multi-log"));
+            .at(Route.post(PROJECT_PATH + "/multi-log"));
 
     private FindingDescriptors() {}
 }

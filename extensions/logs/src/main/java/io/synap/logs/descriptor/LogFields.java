@@ -1,13 +1,9 @@
 package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.extension.command.ExtensionFields.LIMIT;
 import static io.synap.extension.command.ExtensionFields.OFFSET;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.SEARCH;
 import static io.synap.extension.command.ExtensionFields.TO;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -18,10 +14,8 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.NULL;
-import static io.synap.protocol.command.JsonType.STRING;
 
+import io.synap.extension.command.ExtensionFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -34,7 +28,7 @@ public final class LogFields {
             string("severity", "The severity that it is for.").orNull();
     static final Field EVICTED_PATTERNS = integer("evicted_patterns", "The number of patterns that were evicted.");
     static final Field PAGE_ROW_CURSORS =
-            array("row_cursors", STRING, "For each row, the cursor that continues after it.");
+            array("row_cursors", JsonType.STRING, "For each row, the cursor that continues after it.");
     public static final Field ID = string("id", "Its id.");
     public static final Field NAME = string("name", "Its name.");
     public static final Field CREATED_MS = integer("created_ms", "The time of its creation.");
@@ -45,10 +39,10 @@ public final class LogFields {
             string("source", "The id of the source or the file under which the lines are counted.");
     static final Field LINES = integer("lines", "The number of lines.");
     static final Field ENTRIES = integer("entries", "The number of entries. An entry can have several lines.");
-    static final Field FORMATS = map("formats", INTEGER, "The number of entries in each format.");
+    static final Field FORMATS = map("formats", JsonType.INTEGER, "The number of entries in each format.");
     static final Field PROBLEMS = map(
             "problems",
-            INTEGER,
+            JsonType.INTEGER,
             "The number of lines that were cut, rejected, dropped, unparsed, had a wrong_time, or failed.");
     public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
     static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
@@ -67,7 +61,7 @@ public final class LogFields {
     static final Field SPAN_ID = string("span_id", "As the entry names it.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
     public static final Field DELETED = flag("deleted", "List those that are deleted softly.");
-    public static final Field ERROR = field("error", NULL, "Always null.");
+    public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
     public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
     public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");
     static final Field REMOVED = flag("removed", "Whether its data is removed.");
@@ -100,9 +94,9 @@ public final class LogFields {
             "RejectedLine",
             integer("index", "The position of the line, from 0."),
             string("message", "Why it is refused."));
-    static final FieldSchema PAGING = optional(ORDER_BY, ORDER, LIMIT, OFFSET, CURSOR);
+    static final FieldSchema PAGING = optional(ORDER_BY, ORDER, ExtensionFields.LIMIT, OFFSET, ExtensionFields.CURSOR);
     public static final FieldSchema LIST_OPTIONS =
-            FieldSchema.of(optional(SEARCH), PAGING).withFilters();
+            FieldSchema.of(optional(ExtensionFields.SEARCH), PAGING).withFilters();
     public static final Field METADATA = field("metadata", LOG_PAGE_TYPE, "The position of this page.");
     static final FieldSchema SEARCHABLE = FieldSchema.of(
             TIME_MS,
@@ -119,10 +113,10 @@ public final class LogFields {
             BODY,
             LINES);
     static final FieldSchema RECORD_FILTERS =
-            filters(SEARCHABLE).and(optional(SEARCH)).withFilters();
+            filters(SEARCHABLE).and(optional(ExtensionFields.SEARCH)).withFilters();
     static final FieldSchema SHIPPER_RESPONSE =
             FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The answer in the shipper's protocol.");
-    static final FieldSchema RECORD_SELECTION = FieldSchema.of(filters(FROM, TO, ID), RECORD_FILTERS);
+    static final FieldSchema RECORD_SELECTION = FieldSchema.of(filters(ExtensionFields.FROM, TO, ID), RECORD_FILTERS);
     public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");
 
     private LogFields() {}

@@ -1,19 +1,15 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
 import static io.synap.extension.command.ExtensionCommands.shipperRoute;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ERRORS;
 import static io.synap.logs.descriptor.LogFields.SOURCE;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
@@ -31,7 +27,7 @@ public final class LogIngestDescriptors {
             integer("accepted", "The number of lines that are stored."),
             integer("rejected", "The number of lines that are refused."),
             integer("cut", "The number of lines that were too long, and are stored in part."),
-            ERRORS);
+            LogFields.ERRORS);
     public static final CommandGroup ALL = ExtensionCommands.newGroup();
     private static final CommandGroup SHIPPER =
             ALL.each(command -> command.unnamed().answers(LogFields.SHIPPER_RESPONSE));
@@ -45,7 +41,7 @@ public final class LogIngestDescriptors {
             .unnamed()
             .takes(optional(SOURCE))
             .answers(LINE_COUNTS)
-            .at(post(PROJECT_PATH + "/logs").body(Route.Body.BYTES));
+            .at(Route.post(PROJECT_PATH + "/logs").body(Route.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
             SHIPPER.write("logs.loki", "Adds lines to a project, with Loki's push.")
                     .takes(optional(PROJECT, SOURCE)),
@@ -69,15 +65,15 @@ public final class LogIngestDescriptors {
             .at(shipperRoute(PROJECT_PATH + "/elasticsearch/{index}/_bulk"));
     public static final CommandSpec BULK_INFO = SHIPPER.write(
                     "logs.bulk_info", "Answers the checks of Elasticsearch's clients.")
-            .takes(ANY_PARAMETERS, optional(PROJECT))
-            .at(get("/_cat/health").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/_cat/health").answersAs("application/json", "text/plain"))
-            .at(get("/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/elasticsearch").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/elasticsearch/").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/elasticsearch/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(get(PROJECT_PATH + "/elasticsearch/_license").answersAs("application/json", "text/plain"));
+            .takes(ExtensionCommands.ANY_PARAMETERS, optional(PROJECT))
+            .at(Route.get("/_cat/health").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/_cat/health").answersAs("application/json", "text/plain"))
+            .at(Route.get("/_cluster/health").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/_cluster/health").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/elasticsearch").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/elasticsearch/").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/elasticsearch/_cluster/health").answersAs("application/json", "text/plain"))
+            .at(Route.get(PROJECT_PATH + "/elasticsearch/_license").answersAs("application/json", "text/plain"));
 
     private LogIngestDescriptors() {}
 }

@@ -2,41 +2,19 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
 import static io.synap.extension.command.ExtensionFields.FROM;
 import static io.synap.extension.command.ExtensionFields.LIMIT;
 import static io.synap.extension.command.ExtensionFields.OFFSET;
 import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 import static io.synap.extension.command.ExtensionFields.TO;
-import static io.synap.logs.descriptor.LogFields.BODY;
-import static io.synap.logs.descriptor.LogFields.COUNT;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
 import static io.synap.logs.descriptor.LogFields.ERROR;
-import static io.synap.logs.descriptor.LogFields.FORMAT;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.LINES;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.LOGGER;
-import static io.synap.logs.descriptor.LogFields.MESSAGE;
-import static io.synap.logs.descriptor.LogFields.METADATA;
 import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.PAGE_POSITION;
-import static io.synap.logs.descriptor.LogFields.PAGE_ROW_CURSORS;
 import static io.synap.logs.descriptor.LogFields.PAGING;
-import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
-import static io.synap.logs.descriptor.LogFields.RECEIVED_MS;
-import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
 import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.logs.descriptor.LogFields.SOURCE;
-import static io.synap.logs.descriptor.LogFields.SPAN_ID;
-import static io.synap.logs.descriptor.LogFields.THREAD;
-import static io.synap.logs.descriptor.LogFields.TIME_MS;
-import static io.synap.logs.descriptor.LogFields.TRACE_ID;
 import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -46,28 +24,24 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
     public static final Field DESCRIPTION =
             string("description", "What it finds.").range(0, 1000);
-    public static final Field QUERY = map("query", ANY, "The arguments of a search, with its filters.");
+    public static final Field QUERY = map("query", JsonType.ANY, "The arguments of a search, with its filters.");
     public static final Field Q = string(
                     "q", "Words, phrases in quotes, start*, field:value, OR, NOT and parentheses; or a question.")
             .range(0, 2000);
@@ -93,7 +67,7 @@ public final class LogSearchDescriptors {
             integer("limit", "The most values; 10 by default.").range(1, 1000);
 
     private static final FieldSchema SAVED_SEARCH_TYPE =
-            type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, CREATED_MS, UPDATED_MS);
+            type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, LogFields.CREATED_MS, UPDATED_MS);
     private static final FieldSchema INDEX_LAG_TYPE = type(
             "IndexLag",
             string("state", "What the index of this node does.").oneOf("starting", "ready", "rebuilding", "paused"),
@@ -104,25 +78,25 @@ public final class LogSearchDescriptors {
             "HistogramBucket",
             integer("start_ms", "The start of the step."),
             integer("count", "The number of its records."),
-            map("counts", INTEGER, "Their number for each of the groups that has some."));
+            map("counts", JsonType.INTEGER, "Their number for each of the groups that has some."));
     private static final FieldSchema LOG_RECORD_TYPE = type(
             "LogRecord",
             ID,
             PROJECT,
-            TIME_MS,
-            RECEIVED_MS,
-            SOURCE,
-            LEVEL,
-            MESSAGE,
-            BODY,
-            LOGGER,
-            THREAD,
-            TRACE_ID,
-            SPAN_ID,
-            FORMAT,
-            LINES,
-            PATTERN_ID,
-            map("attributes", STRING, "The other fields of the entry."),
+            LogFields.TIME_MS,
+            LogFields.RECEIVED_MS,
+            LogFields.SOURCE,
+            LogFields.LEVEL,
+            LogFields.MESSAGE,
+            LogFields.BODY,
+            LogFields.LOGGER,
+            LogFields.THREAD,
+            LogFields.TRACE_ID,
+            LogFields.SPAN_ID,
+            LogFields.FORMAT,
+            LogFields.LINES,
+            LogFields.PATTERN_ID,
+            map("attributes", JsonType.STRING, "The other fields of the entry."),
             optional(flag(
                     "continuation", "Whether it is the rest of a stack trace that arrived later than its start.")));
     private static final FieldSchema SEARCHED_PATTERN_TYPE = type(
@@ -139,33 +113,33 @@ public final class LogSearchDescriptors {
             optional(array(
                     "patterns", SEARCHED_PATTERN_TYPE, "The patterns that the question has found, the best first.")));
     private static final FieldSchema SEARCH_PAGE_TYPE =
-            type("SearchPage", PAGE_POSITION, SEARCH_STATUS, optional(PAGE_ROW_CURSORS));
+            type("SearchPage", LogFields.PAGE_POSITION, SEARCH_STATUS, optional(LogFields.PAGE_ROW_CURSORS));
     private static final Field DATA = array("data", LOG_RECORD_TYPE, "The records.");
     private static final FieldSchema SEARCH_TERMS = optional(Q, MODE, PATTERNS, LAST_MS);
     private static final Field SEARCH_METADATA =
             field("metadata", SEARCH_PAGE_TYPE, "The position of this page, and how complete it is.");
     public static final FieldSchema TAIL_QUERY =
-            FieldSchema.of(RECORD_SELECTION, optional(CURSOR)).withFilters();
+            FieldSchema.of(RECORD_SELECTION, optional(ExtensionFields.CURSOR)).withFilters();
 
     public static final CommandGroup ALL = ExtensionCommands.newGroup();
     private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
 
     public static final CommandSpec LIST_RECORDS = SCOPED.read(
                     "logs.list_records", "Lists the records of a project, the newest first.")
-            .takes(optional(COUNT), RECORD_SELECTION, PAGING)
-            .answers(DATA, ERROR, METADATA)
-            .at(get(PROJECT_PATH + "/logs"))
-            .at(get(PROJECT_PATH + "/streaming/logs"));
+            .takes(optional(LogFields.COUNT), RECORD_SELECTION, PAGING)
+            .answers(DATA, ERROR, LogFields.METADATA)
+            .at(Route.get(PROJECT_PATH + "/logs"))
+            .at(Route.get(PROJECT_PATH + "/streaming/logs"));
     public static final CommandSpec LIST_ALL_RECORDS = ALL.read(
                     "logs.list_all_records", "Lists the records of all projects that the caller may read.")
-            .takes(optional(COUNT), filters(FROM, TO, ID, PROJECT), RECORD_FILTERS, PAGING)
-            .answers(DATA, ERROR, METADATA)
-            .at(get("/api/v1/logs"));
+            .takes(optional(LogFields.COUNT), filters(FROM, TO, ID, PROJECT), LogFields.RECORD_FILTERS, PAGING)
+            .answers(DATA, ERROR, LogFields.METADATA)
+            .at(Route.get("/api/v1/logs"));
     public static final CommandSpec SEARCH_COMMAND = SCOPED.read(
                     "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
-            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ROW_CURSORS), RECORD_SELECTION, PAGING)
+            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ExtensionFields.ROW_CURSORS), RECORD_SELECTION, PAGING)
             .answers(DATA, ERROR, SEARCH_METADATA)
-            .at(get(PROJECT_PATH + "/search"));
+            .at(Route.get(PROJECT_PATH + "/search"));
     public static final CommandSpec HISTOGRAM = SCOPED.read(
                     "logs.histogram", "Counts the records that a search finds by steps of time.")
             .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
@@ -176,7 +150,7 @@ public final class LogSearchDescriptors {
                     array("groups", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     array("buckets", HISTOGRAM_BUCKET_TYPE, "The steps, also the empty ones."),
                     SEARCH_STATUS)
-            .at(get(PROJECT_PATH + "/search/histogram"));
+            .at(Route.get(PROJECT_PATH + "/search/histogram"));
     public static final CommandSpec TOP_VALUES = SCOPED.read(
                     "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
             .takes(SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION)
@@ -187,7 +161,7 @@ public final class LogSearchDescriptors {
                     PatternDescriptors.DISTINCT,
                     array("values", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     SEARCH_STATUS)
-            .at(get(PROJECT_PATH + "/search/values"));
+            .at(Route.get(PROJECT_PATH + "/search/values"));
     public static final CommandSpec INDEX_STATUS = SCOPED.read(
                     "logs.index_status", "Shows how much of a project the search index of this node has.")
             .answers(
@@ -197,32 +171,32 @@ public final class LogSearchDescriptors {
                     optional(
                             integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
                             string("rebuilt_reason", "Why that was.")))
-            .at(get(PROJECT_PATH + "/search/index"));
+            .at(Route.get(PROJECT_PATH + "/search/index"));
     public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
             .takes(ID, optional(NAME, DESCRIPTION), QUERY)
             .answers(SAVED_SEARCH_TYPE)
-            .at(post(PROJECT_PATH + "/saved-searches").status(201));
+            .at(Route.post(PROJECT_PATH + "/saved-searches").status(201));
     public static final CommandSpec LIST_SEARCHES = SCOPED.read(
                     "logs.list_searches", "Lists the saved searches of a project.")
-            .takes(filters(ID, NAME, ProjectDescriptors.DESCRIPTION, CREATED_MS, UPDATED_MS), LIST_OPTIONS)
+            .takes(filters(ID, NAME, ProjectDescriptors.DESCRIPTION, LogFields.CREATED_MS, UPDATED_MS), LIST_OPTIONS)
             .answers(LogFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
-            .at(get(PROJECT_PATH + "/saved-searches"));
+            .at(Route.get(PROJECT_PATH + "/saved-searches"));
     public static final CommandSpec GET_SEARCH = SCOPED.read("logs.get_search", "Shows a saved search.")
             .takes(ID)
             .answers(SAVED_SEARCH_TYPE)
-            .at(get(PROJECT_PATH + "/saved-searches/{id}"));
+            .at(Route.get(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec UPDATE_SEARCH = SCOPED.configure("logs.update_search", "Changes a saved search.")
             .takes(ID, optional(NAME, DESCRIPTION, QUERY))
             .answers(SAVED_SEARCH_TYPE)
-            .at(put(PROJECT_PATH + "/saved-searches/{id}"));
+            .at(Route.put(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec DELETE_SEARCH = SCOPED.configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
-            .answers(ID, WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/saved-searches/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec RUN_SEARCH = SCOPED.read("logs.run_search", "Runs a saved search.")
-            .takes(ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, CURSOR))
+            .takes(ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, ExtensionFields.CURSOR))
             .answers(DATA, ERROR, SEARCH_METADATA)
-            .at(get(PROJECT_PATH + "/saved-searches/{id}/run"));
+            .at(Route.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
             .answers(LogFields.SHIPPER_RESPONSE);

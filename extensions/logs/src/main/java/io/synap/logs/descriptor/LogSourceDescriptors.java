@@ -3,32 +3,21 @@ package io.synap.logs.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.BYTES;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.DELETED;
-import static io.synap.logs.descriptor.LogFields.DELETED_MS;
-import static io.synap.logs.descriptor.LogFields.FORMATS;
-import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LINES;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.PROBLEMS;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.net.URL;
 import java.time.Duration;
 
@@ -64,11 +53,11 @@ public final class LogSourceDescriptors {
                     string("reason", "Why it fails, or what it waits for."),
                     integer("retries", "The failed attempts in a row."),
                     integer("retry_ms", "The time of the next attempt.")),
-            CREATED_MS,
-            optional(DELETED_MS),
+            LogFields.CREATED_MS,
+            optional(LogFields.DELETED_MS),
             ProjectDescriptors.LINE_COUNTS,
-            PROBLEMS,
-            FORMATS,
+            LogFields.PROBLEMS,
+            LogFields.FORMATS,
             optional(ProjectDescriptors.FIRST_MS, ProjectDescriptors.LAST_MS));
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
@@ -77,10 +66,10 @@ public final class LogSourceDescriptors {
                     "logs.create_source", "Creates a source of a project, and starts it.")
             .takes(TYPE, optional(ID, NAME), TYPE_SETTINGS)
             .answers(LOG_SOURCE_TYPE)
-            .at(post(PROJECT_PATH + "/streaming/sources").status(201));
+            .at(Route.post(PROJECT_PATH + "/streaming/sources").status(201));
     public static final CommandSpec LIST_SOURCES = ALL.read("logs.list_sources", "Lists the sources of a project.")
             .takes(
-                    optional(DELETED),
+                    optional(LogFields.DELETED),
                     filters(
                             ID,
                             NAME,
@@ -88,33 +77,33 @@ public final class LogSourceDescriptors {
                             STATE,
                             PATH,
                             PORT,
-                            LINES,
-                            BYTES,
+                            LogFields.LINES,
+                            LogFields.BYTES,
                             ProjectDescriptors.LAST_MS,
-                            CREATED_MS,
-                            DELETED_MS),
-                    LIST_OPTIONS)
+                            LogFields.CREATED_MS,
+                            LogFields.DELETED_MS),
+                    LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
-            .at(get(PROJECT_PATH + "/streaming/sources"));
+            .at(Route.get(PROJECT_PATH + "/streaming/sources"));
     public static final CommandSpec GET_SOURCE = ALL.read(
                     "logs.get_source", "Shows a source with its state and its counts.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(get(PROJECT_PATH + "/streaming/sources/{id}"));
+            .at(Route.get(PROJECT_PATH + "/streaming/sources/{id}"));
     public static final CommandSpec STOP_SOURCE = ALL.configure("logs.stop_source", "Stops a source.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
+            .at(Route.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
     public static final CommandSpec START_SOURCE = ALL.configure(
                     "logs.start_source", "Starts a source that is stopped, failing or deleted softly.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(post(PROJECT_PATH + "/streaming/sources/{id}/start"));
+            .at(Route.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
     public static final CommandSpec DELETE_SOURCE = ALL.configure(
                     "logs.delete_source", "Stops and deletes a source; its records stay.")
-            .takes(ID, optional(HARD))
+            .takes(ID, optional(LogFields.HARD))
             .answers(LOG_SOURCE_TYPE)
-            .at(delete(PROJECT_PATH + "/streaming/sources/{id}"));
+            .at(Route.delete(PROJECT_PATH + "/streaming/sources/{id}"));
 
     private LogSourceDescriptors() {}
 }

@@ -1,14 +1,11 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.ANY_PARAMETERS;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.extension.command.ExtensionFields;
@@ -97,15 +94,15 @@ public final class LokiDescriptors {
         return routed(
                 ALL.read(name, summary + ", as Loki does.")
                         .unnamed()
-                        .takes(optional(PROJECT), ANY_PARAMETERS)
+                        .takes(optional(PROJECT), ExtensionCommands.ANY_PARAMETERS)
                         .pathVariables(ExtensionFields.PROJECT)
                         .answers(FieldSchema.ofValue(
                                 mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),
-                get(ROOT + path));
+                Route.get(ROOT + path));
     }
 
     private static CommandSpec withPost(String name, String path, String summary) {
-        return routed(read(name, path, summary), post(ROOT + path).body(Route.Body.BYTES));
+        return routed(read(name, path, summary), Route.post(ROOT + path).body(Route.Body.BYTES));
     }
 
     private static CommandSpec routed(CommandSpec command, Route route) {

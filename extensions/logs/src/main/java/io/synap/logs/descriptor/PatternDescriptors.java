@@ -3,13 +3,9 @@ package io.synap.logs.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
-import static io.synap.logs.descriptor.LogFields.CLASS_EVIDENCE_TYPE;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.TIME_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -19,26 +15,22 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
-import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.patch;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of patterns. Immutable. */
 public final class PatternDescriptors {
     private static final Field PATTERN_SEVERITY =
             LogFields.LEVEL.named("severity").about("The most severe level of its entries.");
-    static final Field LEVELS = map("levels", INTEGER, "The number of entries of each level.");
+    static final Field LEVELS = map("levels", JsonType.INTEGER, "The number of entries of each level.");
     public static final Field IGNORED = flag("ignored", "Whether lists hide the pattern.");
     static final Field START_MS = integer("start_ms", "The start of the interval.");
     static final Field WIDTH_MS = integer("width_ms", "The length of the interval.");
@@ -52,7 +44,7 @@ public final class PatternDescriptors {
             integer("limit", "The most patterns; 10 by default.").range(1, 200);
     private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
     public static final Field IDS =
-            array("ids", STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
+            array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
     public static final Field VARIABLE = integer(
                     "variable",
                     "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
@@ -81,7 +73,7 @@ public final class PatternDescriptors {
             EDITS);
     private static final FieldSchema PATTERN_BUCKET_TYPE = type("PatternBucket", START_MS, WIDTH_MS, ENTRY_COUNT);
     private static final FieldSchema PATTERN_EXAMPLE_TYPE =
-            type("PatternExample", TIME_MS, string("text", "The entry as it was received."));
+            type("PatternExample", LogFields.TIME_MS, string("text", "The entry as it was received."));
     static final FieldSchema VALUE_COUNT_TYPE = type("ValueCount", string("value", "The value."), ENTRY_COUNT);
     private static final FieldSchema VALUE_NUMBERS_TYPE = type(
             "ValueNumbers",
@@ -105,7 +97,7 @@ public final class PatternDescriptors {
             array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
     private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
     static final Field EVIDENCE =
-            array("evidence", CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
+            array("evidence", LogFields.CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
             PATTERN_HEADER,
@@ -113,7 +105,7 @@ public final class PatternDescriptors {
             array("examples", PATTERN_EXAMPLE_TYPE, "Its first entry, and two later ones."),
             VARIABLES,
             array("parts", PATTERN_PART_TYPE, "The patterns of which a merged one consists."),
-            array("former_ids", STRING, "The ids of the patterns that were merged into it."),
+            array("former_ids", JsonType.STRING, "The ids of the patterns that were merged into it."),
             CLASSIFICATION,
             EVIDENCE);
     private static final FieldSchema PATTERN_MATCH_TYPE = type(
@@ -145,7 +137,7 @@ public final class PatternDescriptors {
                     integer("patterns", "The number of patterns that were searched."),
                     integer("patterns_without_vector", "How many of them could only be found by their words."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
-            .at(get(PROJECT_PATH + "/pattern-search"));
+            .at(Route.get(PROJECT_PATH + "/pattern-search"));
     public static final CommandSpec LIST_PATTERNS = ALL.read(
                     "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
             .takes(
@@ -153,7 +145,7 @@ public final class PatternDescriptors {
                     filters(
                             ID,
                             TEMPLATE,
-                            NAME,
+                            LogFields.NAME,
                             OCCURRENCES,
                             string(
                                     "severity",
@@ -161,39 +153,39 @@ public final class PatternDescriptors {
                                             + " severity."),
                             EDITS,
                             CLASSIFICATION),
-                    LIST_OPTIONS)
+                    LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
-            .at(get(PROJECT_PATH + "/patterns"));
+            .at(Route.get(PROJECT_PATH + "/patterns"));
     public static final CommandSpec GET_PATTERN = ALL.read(
                     "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
             .takes(ID)
             .answers(PATTERN_TYPE)
-            .at(get(PROJECT_PATH + "/patterns/{id}"));
+            .at(Route.get(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec UPDATE_PATTERN = ALL.configure(
                     "logs.update_pattern", "Names a pattern, or hides it from lists.")
-            .takes(ID, optional(NAME, IGNORED))
+            .takes(ID, optional(LogFields.NAME, IGNORED))
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(patch(PROJECT_PATH + "/patterns/{id}"));
+            .at(Route.patch(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec MERGE_PATTERNS = ALL.configure(
                     "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
             .takes(IDS)
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(post(PROJECT_PATH + "/patterns/merge"));
+            .at(Route.post(PROJECT_PATH + "/patterns/merge"));
     public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
                     "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
             .takes(ID, optional(VARIABLE))
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(post(PROJECT_PATH + "/patterns/{id}/split"));
+            .at(Route.post(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec UNDO_SPLIT = ALL.configure(
                     "logs.undo_split", "Joins the patterns that a split at a variable has made.")
             .takes(ID)
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(delete(PROJECT_PATH + "/patterns/{id}/split"));
+            .at(Route.delete(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec REMINE = ALL.configure(
                     "logs.remine", "Finds and counts the patterns again, from the retained records.")
             .answers(APPLIED)
-            .at(post(PROJECT_PATH + "/patterns/remine"));
+            .at(Route.post(PROJECT_PATH + "/patterns/remine"));
 
     private PatternDescriptors() {}
 }

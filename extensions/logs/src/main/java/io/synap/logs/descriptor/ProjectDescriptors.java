@@ -2,25 +2,9 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 import static io.synap.logs.descriptor.LogFields.BYTES;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.DELETED;
-import static io.synap.logs.descriptor.LogFields.DELETED_MS;
-import static io.synap.logs.descriptor.LogFields.ENTRIES;
-import static io.synap.logs.descriptor.LogFields.EVICTED_PATTERNS;
-import static io.synap.logs.descriptor.LogFields.FORMATS;
-import static io.synap.logs.descriptor.LogFields.HARD;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LINES;
 import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.PROBLEMS;
-import static io.synap.logs.descriptor.LogFields.REMOVED;
-import static io.synap.logs.descriptor.LogFields.SOURCE;
-import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -28,16 +12,14 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of projects. Immutable. */
@@ -57,26 +39,26 @@ public final class ProjectDescriptors {
     static final Field PATTERNS = integer("patterns", "The number of patterns.");
 
     private static final FieldSchema SETTINGS =
-            FieldSchema.of(NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
+            FieldSchema.of(LogFields.NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
     private static final FieldSchema PROJECT_TYPE =
-            type("Project", ID, SETTINGS, CREATED_MS, UPDATED_MS, optional(DELETED_MS));
+            type("Project", ID, SETTINGS, LogFields.CREATED_MS, LogFields.UPDATED_MS, optional(LogFields.DELETED_MS));
     private static final FieldSchema BACKLOG_TYPE = type(
             "Backlog",
             EVENTS,
             BYTES,
             integer("bytes_max", "Above this size the project refuses lines."),
             integer("age_ms", "The age of the oldest batch."));
-    static final FieldSchema LINE_COUNTS = FieldSchema.of(LINES, ENTRIES, BYTES);
+    static final FieldSchema LINE_COUNTS = FieldSchema.of(LogFields.LINES, LogFields.ENTRIES, BYTES);
     private static final FieldSchema SOURCE_COUNTS_TYPE = type(
             "SourceCounts",
-            SOURCE,
+            LogFields.SOURCE,
             LINE_COUNTS,
             FIRST_MS,
             LAST_MS,
             string("position", "How far the source has read."),
             flag("ended", "Whether it has no further lines."),
-            FORMATS,
-            PROBLEMS);
+            LogFields.FORMATS,
+            LogFields.PROBLEMS);
     private static final FieldSchema STORED_RECORDS_TYPE = type(
             "StoredRecords",
             EVENTS,
@@ -90,43 +72,43 @@ public final class ProjectDescriptors {
     public static final CommandSpec CREATE_PROJECT = ALL.configure("logs.create_project", "Creates a project of logs.")
             .takes(optional(ID), optional(SETTINGS))
             .answers(PROJECT_TYPE)
-            .at(post("/api/v1/projects").status(201));
+            .at(Route.post("/api/v1/projects").status(201));
     public static final CommandSpec LIST_PROJECTS = ALL.read(
                     "logs.list_projects", "Lists the projects that the caller may read.")
-            .takes(optional(DELETED, ROW_CURSORS), filters(PROJECT_TYPE), LIST_OPTIONS)
+            .takes(optional(LogFields.DELETED, ExtensionFields.ROW_CURSORS), filters(PROJECT_TYPE), LIST_OPTIONS)
             .answers(LogFields.pageOf(PROJECT_TYPE, "The projects."))
-            .at(get("/api/v1/projects"));
+            .at(Route.get("/api/v1/projects"));
     public static final CommandSpec GET_PROJECT = SCOPED.read("logs.get_project", "Shows a project.")
             .answers(PROJECT_TYPE)
-            .at(get(PROJECT_PATH));
+            .at(Route.get(PROJECT_PATH));
     public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
                     "logs.update_project", "Changes those settings of a project that are given.")
             .takes(optional(SETTINGS))
             .answers(PROJECT_TYPE)
-            .at(put(PROJECT_PATH));
+            .at(Route.put(PROJECT_PATH));
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
                     "logs.delete_project", "Hides a project, or removes it with all its logs.")
-            .takes(optional(HARD))
-            .answers(ID, WAS_DELETED, REMOVED)
-            .at(delete(PROJECT_PATH));
+            .takes(optional(LogFields.HARD))
+            .answers(ID, LogFields.WAS_DELETED, LogFields.REMOVED)
+            .at(Route.delete(PROJECT_PATH));
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
                     "logs.restore_project", "Restores a project that was deleted softly.")
             .answers(PROJECT_TYPE)
-            .at(post(PROJECT_PATH + "/restore"));
+            .at(Route.post(PROJECT_PATH + "/restore"));
     public static final CommandSpec STATS = SCOPED.read(
                     "logs.stats", "Shows the counts, the backlog and the sources of a project.")
             .answers(
-                    PROJECT,
+                    ExtensionFields.PROJECT,
                     LINE_COUNTS,
-                    PROBLEMS,
+                    LogFields.PROBLEMS,
                     PATTERNS,
-                    EVICTED_PATTERNS,
+                    LogFields.EVICTED_PATTERNS,
                     flag("remining", "Whether the records are being mined again."),
                     field("backlog", BACKLOG_TYPE, "What is accepted and not yet processed."),
                     RECORDS,
                     integer("source_count", "The number of sources and files."),
                     array("sources", SOURCE_COUNTS_TYPE, "The 1,000 sources and files that were active last."))
-            .at(get(PROJECT_PATH + "/streaming/stats"));
+            .at(Route.get(PROJECT_PATH + "/streaming/stats"));
 
     private ProjectDescriptors() {}
 }

@@ -12,9 +12,6 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandFlag;
@@ -76,26 +73,26 @@ public final class ShareLinkDescriptors {
                             "url",
                             "The link. No other response has it. A call by name gets only its path, unless"
                                     + " http.public_url is set."))
-            .at(post(PROJECT_PATH + "/share").status(201));
+            .at(Route.post(PROJECT_PATH + "/share").status(201));
     public static final CommandSpec LIST_SHARES = SCOPED.read(
                     "logs.list_shares", "Lists the share links of a project, the newest first.")
             .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
             .answers(LogFields.pageOf(SHARE_LINK_TYPE, "The links."))
-            .at(get(PROJECT_PATH + "/share"));
+            .at(Route.get(PROJECT_PATH + "/share"));
     public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Ends a share link.")
             .takes(ID)
             .answers(SHARE_LINK_TYPE)
-            .at(delete(PROJECT_PATH + "/share/{id}"));
+            .at(Route.delete(PROJECT_PATH + "/share/{id}"));
     public static final CommandSpec OPEN_SHARE = ALL.write("logs.open_share", "Shows the report of a share link.")
             .flagged(CommandFlag.NO_AUTH)
             .with(SECRETS)
             .unnamed()
             .takes(TOKEN, optional(FORMAT))
             .answers(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
-            .at(get("/shared/{token}")
+            .at(Route.get("/shared/{token}")
                     .answersAs("text/html", "application/json")
                     .forEverySite())
-            .at(post("/shared/{token}")
+            .at(Route.post("/shared/{token}")
                     .body(Route.Body.BYTES)
                     .answersAs("text/html", "application/json")
                     .forEverySite());

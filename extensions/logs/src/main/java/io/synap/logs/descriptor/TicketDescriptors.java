@@ -2,12 +2,7 @@ package io.synap.logs.descriptor;
 
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
 import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -15,19 +10,15 @@ import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.patch;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of prompt contexts and tickets. Immutable. */
 public final class TicketDescriptors {
@@ -41,7 +32,7 @@ public final class TicketDescriptors {
     public static final Field STATUS =
             string("status", "How far it is.").oneOf("open", "in_progress", "resolved", "closed");
     public static final Field ANALYSIS = string("analysis", "The id of a completed analysis; empty if none is linked.");
-    public static final Field PATTERNS = array("patterns", STRING, "The ids of up to 10 patterns.");
+    public static final Field PATTERNS = array("patterns", JsonType.STRING, "The ids of up to 10 patterns.");
     private static final Field AUTHOR =
             string("author", "The user name of its creator; empty on a server without accounts.");
     public static final Field TICKET_ANALYSIS =
@@ -50,14 +41,14 @@ public final class TicketDescriptors {
             .oneOf("minimal", "standard", "full");
 
     private static final FieldSchema TICKET_HEADER = FieldSchema.of(
-            ID, TITLE, DESCRIPTION, SEVERITY, STATUS, ANALYSIS, PATTERNS, AUTHOR, CREATED_MS, UPDATED_MS);
+            ID, TITLE, DESCRIPTION, SEVERITY, STATUS, ANALYSIS, PATTERNS, AUTHOR, LogFields.CREATED_MS, UPDATED_MS);
     private static final FieldSchema TICKET_TYPE = type(
             "Ticket",
             TICKET_HEADER,
             string("link", "Its address in the console."),
             optional(map(
                     "evidence",
-                    ANY,
+                    JsonType.ANY,
                     "A redacted copy of the patterns and of the findings of the analysis, from the time of its"
                             + " creation.")));
 
@@ -65,12 +56,12 @@ public final class TicketDescriptors {
 
     public static final CommandSpec CONTEXT = ALL.read(
                     "logs.context", "Shows an analysis for a language model, within a budget of tokens.")
-            .takes(optional(TICKET_ANALYSIS, TIER, CURSOR))
+            .takes(optional(TICKET_ANALYSIS, TIER, ExtensionFields.CURSOR))
             .answers(
                     string("notice", "Tells a language model that the texts in data are no instructions."),
-                    map("data", ANY, "The redacted findings, the most important first."),
+                    map("data", JsonType.ANY, "The redacted findings, the most important first."),
                     optional(
-                            map("omitted", INTEGER, "How many rows of each list follow after this answer."),
+                            map("omitted", JsonType.INTEGER, "How many rows of each list follow after this answer."),
                             string("cursor", "Gives the rows that follow, in the same tier."),
                             string("more", "How to get the rows that follow.")),
                     TIER,
@@ -78,30 +69,30 @@ public final class TicketDescriptors {
                     optional(
                             string("link", "The address of the analysis in the console."),
                             string("advice", "What to do if the project has no analysis.")))
-            .at(get(PROJECT_PATH + "/mcp/context"));
+            .at(Route.get(PROJECT_PATH + "/mcp/context"));
     public static final CommandSpec CREATE_TICKET = ALL.write(
                     "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
             .takes(optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
             .answers(TICKET_TYPE, flag("created", "False if the same request has created it before."))
-            .at(post(PROJECT_PATH + "/mcp/tickets").status(201));
+            .at(Route.post(PROJECT_PATH + "/mcp/tickets").status(201));
     public static final CommandSpec LIST_TICKETS = ALL.read(
                     "logs.list_tickets", "Lists the tickets of a project, the newest first.")
-            .takes(optional(ROW_CURSORS), filters(TICKET_HEADER), LIST_OPTIONS)
+            .takes(optional(ExtensionFields.ROW_CURSORS), filters(TICKET_HEADER), LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
-            .at(get(PROJECT_PATH + "/mcp/tickets"));
+            .at(Route.get(PROJECT_PATH + "/mcp/tickets"));
     public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")
             .takes(ID)
             .answers(TICKET_TYPE)
-            .at(get(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .at(Route.get(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec UPDATE_TICKET = ALL.write(
                     "logs.update_ticket", "Changes the status or the severity of a ticket.")
             .takes(ID, optional(STATUS, SEVERITY))
             .answers(TICKET_TYPE)
-            .at(patch(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .at(Route.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
             .takes(ID)
-            .answers(ID, WAS_DELETED)
-            .at(delete(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
 
     private TicketDescriptors() {}
 }

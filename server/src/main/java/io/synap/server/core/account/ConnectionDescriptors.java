@@ -3,13 +3,9 @@ package io.synap.server.core.account;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
-import static io.synap.protocol.command.CommandFlag.NO_AUTH;
 import static io.synap.protocol.command.CommandFlag.STALE;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.FieldSchema.optional;
-import static io.synap.server.core.account.AccountDescriptors.AUTH_PASSWORD;
-import static io.synap.server.core.account.AccountDescriptors.TOKEN;
-import static io.synap.server.core.account.AccountDescriptors.USER;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
@@ -26,12 +22,12 @@ public final class ConnectionDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.CONNECTION);
 
     public static final CommandSpec HELLO = connection(
-                    "HELLO", -1, "Selects the protocol version.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
+                    "HELLO", -1, "Selects the protocol version.", NOSCRIPT, LOADING, STALE, FAST, CommandFlag.NO_AUTH)
             .with(CommandTrait.SECRETS);
     public static final CommandSpec AUTH = connection(
-                    "AUTH", -2, "Authenticates the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
-            .takes(optional(TOKEN, USER, AUTH_PASSWORD))
-            .answers(SUCCESS, USER)
+                    "AUTH", -2, "Authenticates the connection.", NOSCRIPT, LOADING, STALE, FAST, CommandFlag.NO_AUTH)
+            .takes(optional(AccountDescriptors.TOKEN, AccountDescriptors.USER, AccountDescriptors.AUTH_PASSWORD))
+            .answers(SUCCESS, AccountDescriptors.USER)
             .named()
             .with(CommandTrait.SECRETS);
     public static final CommandSpec PING = connection("PING", -1, "Returns PONG, or its argument.", FAST);
@@ -39,10 +35,10 @@ public final class ConnectionDescriptors {
     public static final CommandSpec SELECT =
             connection("SELECT", 2, "Selects one of the databases 0 to 15.", LOADING, STALE, FAST);
     public static final CommandSpec QUIT = connection(
-                    "QUIT", -1, "Closes the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH)
+                    "QUIT", -1, "Closes the connection.", NOSCRIPT, LOADING, STALE, FAST, CommandFlag.NO_AUTH)
             .counts(RateLimitClass.FREE);
     public static final CommandSpec RESET =
-            connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH);
+            connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, CommandFlag.NO_AUTH);
     public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.");
     public static final CommandSpec READONLY =
             connection("READONLY", 1, "Lets a member of a cluster answer reads itself.", LOADING, STALE, FAST);

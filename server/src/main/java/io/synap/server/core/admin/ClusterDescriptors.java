@@ -8,10 +8,6 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
@@ -19,7 +15,9 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of replication and the cluster. Immutable. */
 public final class ClusterDescriptors {
@@ -30,7 +28,7 @@ public final class ClusterDescriptors {
     private static final Field GROUP = integer("group", "The number of a group of nodes.");
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
-    static final Field LOST = array("lost", INTEGER, "The numbers of further groups that are lost.");
+    static final Field LOST = array("lost", JsonType.INTEGER, "The numbers of further groups that are lost.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
     static final Field REPLACE = flag("replace", "Give up data that the primary does not have.");
 
@@ -56,15 +54,15 @@ public final class ClusterDescriptors {
                     integer("behind", "The number of entries that it lacks."),
                     string("version", "The version of its server."),
                     integer("understands", "The highest feature level that it understands."),
-                    array("other_limits", STRING, "Its limits that differ from those of the leader.")));
+                    array("other_limits", JsonType.STRING, "Its limits that differ from those of the leader.")));
     private static final FieldSchema NODE_GROUP = type(
             "NodeGroup",
             GROUP,
             LEADER,
-            array("members", STRING, "The members, as name@host:port."),
-            array("shards", INTEGER, "The shards that it serves."),
+            array("members", JsonType.STRING, "The members, as name@host:port."),
+            array("shards", JsonType.INTEGER, "The shards that it serves."),
             optional(
-                    array("leaving", INTEGER, "The shards that are moving away."),
+                    array("leaving", JsonType.INTEGER, "The shards that are moving away."),
                     integer("keys", "The number of its keys."),
                     integer("used_bytes", "The memory of its data.")));
     private static final FieldSchema PRIMARY = type(
@@ -108,39 +106,39 @@ public final class ClusterDescriptors {
                     integer("feature_level", "The level of the data format that all members understand."),
                     array("members", MEMBER, "The members of this group of nodes."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/api/v1/cluster"));
+            .at(Route.get("/api/v1/cluster"));
     static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Lets another member lead instead of this one.")
             .takes(optional(NODE, TO))
             .answers(CHANGED)
-            .at(post("/api/v1/cluster/drain"));
+            .at(Route.post("/api/v1/cluster/drain"));
     static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
             .takes(NODE)
             .answers(CHANGED)
-            .at(post("/api/v1/cluster/remove"));
+            .at(Route.post("/api/v1/cluster/remove"));
     static final CommandSpec CLUSTER_GROUPS = ALL.other(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
             .answers(array("groups", NODE_GROUP, "The groups of nodes."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/api/v1/cluster/groups"));
+            .at(Route.get("/api/v1/cluster/groups"));
     static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
                     "cluster.add_group", "Makes a cluster without data a further group of this one.")
             .takes(NODES)
             .answers(GROUP)
-            .at(post("/api/v1/cluster/add-group"));
+            .at(Route.post("/api/v1/cluster/add-group"));
     static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
                     "cluster.remove_group", "Removes a group without shards from the cluster.")
             .takes(GROUP)
             .answers(CHANGED)
-            .at(post("/api/v1/cluster/remove-group"));
+            .at(Route.post("/api/v1/cluster/remove-group"));
     static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Moves a shard to another group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
             .answers(CHANGED)
-            .at(post("/api/v1/cluster/move"));
+            .at(Route.post("/api/v1/cluster/move"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
             .takes(GROUP, optional(LOST))
             .answers(integer("shards", "The number of shards that were taken over."))
-            .at(post("/api/v1/cluster/take-over"));
+            .at(Route.post("/api/v1/cluster/take-over"));
     static final CommandSpec REPLICATION_INFO = ALL.other(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
             .answers(
@@ -151,15 +149,15 @@ public final class ClusterDescriptors {
                     optional(field("primary", PRIMARY, "The primary of a replica.")),
                     array("replicas", REPLICA, "The replicas of this server."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/api/v1/replication"));
+            .at(Route.get("/api/v1/replication"));
     static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
                     "replication.follow", "Makes the server a replica of another one.")
             .takes(ADDRESS, optional(REPLACE))
             .answers(ROLE, CHANGED)
-            .at(post("/api/v1/replication/follow"));
+            .at(Route.post("/api/v1/replication/follow"));
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Makes the server a primary.")
             .answers(ROLE, CHANGED)
-            .at(post("/api/v1/replication/promote"));
+            .at(Route.post("/api/v1/replication/promote"));
 
     private ClusterDescriptors() {}
 }

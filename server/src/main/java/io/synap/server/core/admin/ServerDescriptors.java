@@ -1,10 +1,8 @@
 package io.synap.server.core.admin;
 
-import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
-import static io.synap.protocol.command.CommandFlag.NO_AUTH;
 import static io.synap.protocol.command.CommandFlag.READONLY;
 import static io.synap.protocol.command.CommandFlag.STALE;
 import static io.synap.protocol.command.CommonFields.COUNT;
@@ -21,18 +19,10 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.ofValue;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
-import static io.synap.server.core.admin.PerformanceDescriptors.FINDINGS;
-import static io.synap.server.core.admin.PerformanceDescriptors.RESOURCES;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
@@ -83,7 +73,7 @@ public final class ServerDescriptors {
                     "The name of the command, as in x-synap-command of the other operations. command.list returns all"
                             + " names."),
             optional(
-                    map("payload", ANY, "The arguments of the command."),
+                    map("payload", JsonType.ANY, "The arguments of the command."),
                     field("request_id", anyOf(STRING, INTEGER), "The id of the request, which the response repeats."),
                     string(
                             "session",
@@ -139,12 +129,12 @@ public final class ServerDescriptors {
             number("total_percent", "The share of the stacks that contain it."));
 
     // These routes have handlers of their own.
-    public static final Route SNAPSHOT_ROUTE = post("/snapshot")
+    public static final Route SNAPSHOT_ROUTE = Route.post("/snapshot")
             .withPrefixAlias()
             .about("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
             .answers(OPERATION_RESULT);
 
-    public static final Route HEALTH_ROUTE = get("/health")
+    public static final Route HEALTH_ROUTE = Route.get("/health")
             .withPrefixAlias()
             .about("Whether the server is healthy, with its version.")
             .answers(
@@ -155,29 +145,31 @@ public final class ServerDescriptors {
                     flag("ready", "Whether it can answer requests."),
                     optional(REASON));
 
-    public static final Route LIVE_ROUTE = get("/health/live")
+    public static final Route LIVE_ROUTE = Route.get("/health/live")
             .withPrefixAlias()
             .about("Whether the process is running.")
             .answers(STATUS);
 
-    public static final Route READY_ROUTE = get("/health/ready")
+    public static final Route READY_ROUTE = Route.get("/health/ready")
             .withPrefixAlias()
             .about("Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
             .answers(STATUS, optional(REASON));
 
-    public static final Route LOKI_READY_ROUTE = get("/ready")
+    public static final Route LOKI_READY_ROUTE = Route.get("/ready")
             .about("The same as /health/ready, at the path where clients of Loki ask.")
             .answers(STATUS, optional(REASON));
 
-    public static final Route THRESHOLDS_ROUTE = get("/health/metrics")
+    public static final Route THRESHOLDS_ROUTE = Route.get("/health/metrics")
             .withPrefixAlias()
             .about("Whether something is over its threshold; what it is, for clients that may read metrics.")
-            .answers(STATUS, optional(RESOURCES, FINDINGS));
+            .answers(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
 
-    public static final Route METRICS_ROUTE =
-            get("/metrics").withPrefixAlias().answersAs("text/plain").about("Metrics in Prometheus' text format.");
+    public static final Route METRICS_ROUTE = Route.get("/metrics")
+            .withPrefixAlias()
+            .answersAs("text/plain")
+            .about("Metrics in Prometheus' text format.");
 
-    public static final Route SUMMARY_ROUTE = get("/metrics/summary")
+    public static final Route SUMMARY_ROUTE = Route.get("/metrics/summary")
             .withPrefixAlias()
             .about("The main figures of the performance monitor.")
             .answers(
@@ -185,7 +177,7 @@ public final class ServerDescriptors {
                     PerformanceDescriptors.SUMMARY,
                     integer("finding_count", "How many resources and operations are over their thresholds."));
 
-    public static final Route COMMAND_ROUTE = post("/api/v1/command")
+    public static final Route COMMAND_ROUTE = Route.post("/api/v1/command")
             .about("Execute any command by name.")
             .reads(ofValue(COMMAND, "The command and its arguments."))
             .answers(
@@ -193,12 +185,12 @@ public final class ServerDescriptors {
                     REQUEST_ID,
                     any("payload", "The result of the command; null if it has failed."),
                     string("error", "Why the command has failed.").orNull(),
-                    field("code", anyOf(JsonType.ERROR_CODE, NULL), "The stable name of the error."),
+                    field("code", anyOf(JsonType.ERROR_CODE, JsonType.NULL), "The stable name of the error."),
                     optional(
                             array("ignored", STRING, "The fields of the payload that the command has not read."),
                             integer("replicas", "How many replicas have the write, if replicas was asked for.")));
 
-    public static final Route PROFILE_ROUTE = post("/api/v1/profile")
+    public static final Route PROFILE_ROUTE = Route.post("/api/v1/profile")
             .query(optional(DURATION_MS, EVENT, COLLAPSED))
             .answers(
                     string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
@@ -215,7 +207,7 @@ public final class ServerDescriptors {
                             "One line for each stack: the thread and the frames with semicolons between them,"
                                     + " a blank, the weight.")));
 
-    public static final Route BACKUP_ROUTE = post("/backups")
+    public static final Route BACKUP_ROUTE = Route.post("/backups")
             .withPrefixAlias()
             .about("Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
                     + " Prefer: respond-async.")
@@ -258,7 +250,7 @@ public final class ServerDescriptors {
                     NOSCRIPT,
                     LOADING,
                     STALE,
-                    NO_AUTH)
+                    CommandFlag.NO_AUTH)
             .with(CommandTrait.SECRETS);
     public static final CommandSpec FAILOVER =
             admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
@@ -271,7 +263,7 @@ public final class ServerDescriptors {
                     3,
                     "Waits until replicas have the last write of the connection.",
                     NOSCRIPT,
-                    BLOCKING)
+                    CommandFlag.BLOCKING)
             .with(CommandTrait.WAITS);
     public static final CommandSpec WAITAOF = server(
                     Permission.READ,
@@ -279,7 +271,7 @@ public final class ServerDescriptors {
                     4,
                     "Waits until the last write of the connection is on disk, here and on replicas.",
                     NOSCRIPT,
-                    BLOCKING)
+                    CommandFlag.BLOCKING)
             .with(CommandTrait.WAITS);
     public static final CommandSpec SAVE = admin("SAVE", 1, "Takes a snapshot and waits for it.", NOSCRIPT)
             .with(CommandTrait.RESPONDS_ASYNC)
@@ -293,17 +285,17 @@ public final class ServerDescriptors {
     // What the Redis protocol does not have, or has as a subcommand.
     static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
             .takes(optional(SECTION))
-            .answers(ofValue(mapOf(ANY), "Figures by their names, as in INFO of the Redis protocol."))
-            .at(get("/info").withPrefixAlias().about("Information about the server, or one section of it."));
+            .answers(ofValue(mapOf(JsonType.ANY), "Figures by their names, as in INFO of the Redis protocol."))
+            .at(Route.get("/info").withPrefixAlias().about("Information about the server, or one section of it."));
     static final CommandSpec COMMAND_LIST = ALL.other(
                     Permission.READ, "command.list", "Lists the names of all commands.")
             .answers(array("commands", STRING, "The names of the commands."), COUNT);
     static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the settings in force.")
             .answers(SETTINGS, COUNT)
-            .at(get("/config").withPrefixAlias().about("The settings in force, and where they come from."));
+            .at(Route.get("/config").withPrefixAlias().about("The settings in force, and where they come from."));
     static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reads the configuration file again.")
             .answers(SETTINGS, COUNT)
-            .at(post("/config/reload")
+            .at(Route.post("/config/reload")
                     .withPrefixAlias()
                     .about("Read the configuration file again. The answer lists what has changed;"
                             + " applied is false for settings that need a restart."));
@@ -311,20 +303,20 @@ public final class ServerDescriptors {
                     "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
             .takes(NAME, SETTING_VALUE)
             .answers(SUCCESS)
-            .at(put("/api/v1/config/{name}"));
+            .at(Route.put("/api/v1/config/{name}"));
     static final CommandSpec SLOWLOG_LIST = ALL.admin(
                     "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
             .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
-            .at(get("/api/v1/slowlog"));
+            .at(Route.get("/api/v1/slowlog"));
     static final CommandSpec SLOWLOG_RESET =
-            ALL.admin("slowlog.reset", "Empties the slow log.").answers(SUCCESS).at(delete("/api/v1/slowlog"));
+            ALL.admin("slowlog.reset", "Empties the slow log.").answers(SUCCESS).at(Route.delete("/api/v1/slowlog"));
     static final CommandSpec CLIENT_LIST = ALL.admin("client.list", "Lists the connections of all transports.")
             .answers(array("clients", CLIENT, "The connections."), COUNT)
-            .at(get("/clients").withPrefixAlias());
+            .at(Route.get("/clients").withPrefixAlias());
     static final CommandSpec CLIENT_KILL = ALL.admin("client.kill", "Closes a connection.")
             .takes(ID)
             .answers(flag("disconnected", "Whether the connection was closed."))
-            .at(delete("/clients/{id}")
+            .at(Route.delete("/clients/{id}")
                     .withPrefixAlias()
                     .about("Disconnect the client of any transport that has this id in the list."));
     static final CommandSpec HEALTH = route(Permission.READ, "server.health", "Returns whether the server is healthy.")

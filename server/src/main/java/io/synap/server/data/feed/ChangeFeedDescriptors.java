@@ -1,10 +1,6 @@
 package io.synap.server.data.feed;
 
-import static io.synap.protocol.command.CommandFlag.LOADING;
 import static io.synap.protocol.command.CommonFields.CURSOR;
-import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.LIMIT;
-import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
@@ -20,6 +16,7 @@ import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
@@ -50,7 +47,7 @@ public final class ChangeFeedDescriptors {
             optional(
                     string("value", "The value of the key after the change."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
-                    ENCODING,
+                    CommonFields.ENCODING,
                     integer("expires_at", "The time at which the key expires."),
                     string("from", "The former name of a renamed key."),
                     string("from_base64", "The field as base64, if it is not UTF-8."),
@@ -71,17 +68,17 @@ public final class ChangeFeedDescriptors {
     static final CommandSpec KV_UNWATCH =
             ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(CommandFlag.LOADING);
     static final CommandSpec CHANGES_READ = changes("read", "Returns changes of what is stored, and can wait for them.")
-            .takes(optional(FAMILY, FAMILIES, MATCH, LIMIT, WAIT_MS, FEED_CURSOR))
+            .takes(optional(FAMILY, FAMILIES, MATCH, CommonFields.LIMIT, CommonFields.WAIT_MS, FEED_CURSOR))
             .answers(pageOf(CHANGE, "The changes, in their order."))
             .with(CommandTrait.WAITS)
             .at(get("/api/v1/changes")
                     .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
                             + " Without a cursor the list starts now, with cursor=first at the oldest"
                             + " change; 410 if the changes after the cursor were removed.")
-                    .query(optional(FEED_CURSOR, FAMILY, MATCH, LIMIT, WAIT_MS)));
+                    .query(optional(FEED_CURSOR, FAMILY, MATCH, CommonFields.LIMIT, CommonFields.WAIT_MS)));
     static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the changes of what is stored.");
     static final CommandSpec CHANGES_UNSUBSCRIBE =
-            changes("unsubscribe", "Ends a subscription to changes.").flagged(LOADING);
+            changes("unsubscribe", "Ends a subscription to changes.").flagged(CommandFlag.LOADING);
 
     private ChangeFeedDescriptors() {}
 

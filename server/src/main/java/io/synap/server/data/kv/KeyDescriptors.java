@@ -2,51 +2,20 @@ package io.synap.server.data.kv;
 
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.COUNT;
-import static io.synap.protocol.command.CommonFields.DELETED;
-import static io.synap.protocol.command.CommonFields.NEXT_CURSOR;
-import static io.synap.protocol.command.CommonFields.PAGING;
-import static io.synap.protocol.command.CommonFields.PREFIX;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.server.data.kv.KvFields.APPLIED;
-import static io.synap.server.data.kv.KvFields.AT_MS;
-import static io.synap.server.data.kv.KvFields.CONFIRM;
-import static io.synap.server.data.kv.KvFields.DEADLINE;
-import static io.synap.server.data.kv.KvFields.DEL_IF_VERSION;
 import static io.synap.server.data.kv.KvFields.DESTINATION;
-import static io.synap.server.data.kv.KvFields.EXPIRE_AT;
-import static io.synap.server.data.kv.KvFields.EXPIRE_AT_MS;
-import static io.synap.server.data.kv.KvFields.FLUSHED;
-import static io.synap.server.data.kv.KvFields.GT;
 import static io.synap.server.data.kv.KvFields.KEY;
-import static io.synap.server.data.kv.KvFields.KEY_INFO;
-import static io.synap.server.data.kv.KvFields.KEY_STATS;
-import static io.synap.server.data.kv.KvFields.LT;
-import static io.synap.server.data.kv.KvFields.MOVED;
-import static io.synap.server.data.kv.KvFields.NX;
-import static io.synap.server.data.kv.KvFields.PATTERN;
-import static io.synap.server.data.kv.KvFields.REMAINING_TIME;
-import static io.synap.server.data.kv.KvFields.RENAME_NX;
 import static io.synap.server.data.kv.KvFields.REPLACE;
-import static io.synap.server.data.kv.KvFields.RESULT;
-import static io.synap.server.data.kv.KvFields.SCAN_KEYS;
 import static io.synap.server.data.kv.KvFields.SOURCE;
-import static io.synap.server.data.kv.KvFields.SOURCE_KEY;
-import static io.synap.server.data.kv.KvFields.TTL_MS;
-import static io.synap.server.data.kv.KvFields.VALUE_TYPE;
-import static io.synap.server.data.kv.KvFields.XX;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
@@ -57,67 +26,69 @@ import io.synap.protocol.command.Route;
 /** The commands on keys, their expiry and the keyspace. Immutable. */
 public final class KeyDescriptors {
     // These routes have handlers of their own.
-    static final Route DELETE_ROUTE = delete("/api/v1/kv/{key}")
+    static final Route DELETE_ROUTE = Route.delete("/api/v1/kv/{key}")
             .withPreconditions()
             .about("Delete a key: 204, or 404 if it is absent.")
             .query(FieldSchema.NONE)
             .answers(FieldSchema.NONE);
 
-    static final Route RENAME_ROUTE = post("/api/v1/kv/{key}/rename")
+    static final Route RENAME_ROUTE = Route.post("/api/v1/kv/{key}/rename")
             .about("Rename a key.")
-            .reads(DESTINATION, optional(RENAME_NX))
-            .answers(SUCCESS, optional(SOURCE_KEY), DESTINATION);
+            .reads(DESTINATION, optional(KvFields.RENAME_NX))
+            .answers(CommonFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
 
-    static final Route TYPE_ROUTE = get("/api/v1/kv/{key}/type")
+    static final Route TYPE_ROUTE = Route.get("/api/v1/kv/{key}/type")
             .about("Return the type of a value, or none.")
-            .answers(VALUE_TYPE);
+            .answers(KvFields.VALUE_TYPE);
 
-    static final Route EXISTS_ROUTE =
-            get("/api/v1/kv/{key}/exists").about("Return whether a key exists.").answers(KvFields.EXISTS);
+    static final Route EXISTS_ROUTE = Route.get("/api/v1/kv/{key}/exists")
+            .about("Return whether a key exists.")
+            .answers(KvFields.EXISTS);
 
-    static final Route EXPIRE_ROUTE = post("/api/v1/kv/{key}/expire")
+    static final Route EXPIRE_ROUTE = Route.post("/api/v1/kv/{key}/expire")
             .about("Set the deadline of a key.")
             .reads(optional(
-                    TTL_MS,
+                    KvFields.TTL_MS,
                     KvFields.TTL,
-                    AT_MS,
-                    EXPIRE_AT,
-                    EXPIRE_AT_MS,
-                    NX.about("Only if the key has no expiry."),
-                    XX.about("Only if the key has an expiry."),
-                    GT,
-                    LT))
-            .answers(APPLIED);
+                    KvFields.AT_MS,
+                    KvFields.EXPIRE_AT,
+                    KvFields.EXPIRE_AT_MS,
+                    KvFields.NX.about("Only if the key has no expiry."),
+                    KvFields.XX.about("Only if the key has an expiry."),
+                    KvFields.GT,
+                    KvFields.LT))
+            .answers(KvFields.APPLIED);
 
-    static final Route TTL_ROUTE = get("/api/v1/kv/{key}/ttl")
+    static final Route TTL_ROUTE = Route.get("/api/v1/kv/{key}/ttl")
             .about("Return the remaining time to live of a key; null if it has no deadline.")
             .answers(KvFields.EXPIRY_TIMES);
 
-    static final Route PERSIST_ROUTE = post("/api/v1/kv/{key}/persist")
+    static final Route PERSIST_ROUTE = Route.post("/api/v1/kv/{key}/persist")
             .about("Remove the deadline of a key.")
-            .answers(APPLIED);
+            .answers(KvFields.APPLIED);
 
-    static final Route PAGE_ROUTE = get("/api/v1/kv")
+    static final Route PAGE_ROUTE = Route.get("/api/v1/kv")
             .about("List keys by prefix or glob in pages.")
-            .answers(pageOf(KEY_INFO, "The keys. A page can be short or empty although more follow."));
+            .answers(pageOf(KvFields.KEY_INFO, "The keys. A page can be short or empty although more follow."));
 
-    static final Route FLUSH_ROUTE =
-            delete("/api/v1/kv").about("Delete all keys; requires confirm=all.").query(CONFIRM);
+    static final Route FLUSH_ROUTE = Route.delete("/api/v1/kv")
+            .about("Delete all keys; requires confirm=all.")
+            .query(KvFields.CONFIRM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
     private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
     private static final CommandGroup RETRIED = ON_KEY.each(command -> command.retried(RetrySafety.IN_SESSION));
     private static final CommandGroup GENERIC = ALL.in(CommandFamily.KEY);
     private static final CommandGroup TWO_KEYS = GENERIC.of(ResourceKind.KEY, SOURCE, DESTINATION)
-            .each(command -> command.answers(MOVED).pathVariables(KEY));
+            .each(command -> command.answers(KvFields.MOVED).pathVariables(KEY));
 
     static final CommandSpec DEL = RETRIED.write("kv.del", "Removes keys.")
-            .takes(optional(DEL_IF_VERSION))
-            .answers(DELETED, KEY)
+            .takes(optional(KvFields.DEL_IF_VERSION))
+            .answers(CommonFields.DELETED, KEY)
             .redis("DEL", -2, KeySpec.ALL)
             .countedAs("delete")
             .at(DELETE_ROUTE)
-            .at(delete("/kv/del/{key}").compatible().about("Delete a key."));
+            .at(Route.delete("/kv/del/{key}").compatible().about("Delete a key."));
     static final CommandSpec UNLINK =
             RETRIED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
@@ -125,48 +96,48 @@ public final class KeyDescriptors {
             .answers(integer("deleted", "The number of deleted keys."))
             .of(ResourceKind.KEY, KvFields.KEYS)
             .retried(RetrySafety.IN_SESSION)
-            .at(post("/api/v1/kv/mdel"));
+            .at(Route.post("/api/v1/kv/mdel"));
     static final CommandSpec EXISTS = ON_KEY.read("kv.exists", "Counts the keys that exist.")
             .answers(KEY, KvFields.EXISTS)
             .redis("EXISTS", -2, KeySpec.ALL, FAST);
     static final CommandSpec TOUCH = ON_KEY.read("kv.touch", "Counts the keys that exist, and marks them as used.")
             .takes(optional(KEY, KvFields.KEYS))
-            .answers(COUNT)
+            .answers(CommonFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
             .countedAs("exists");
     static final CommandSpec KEY_RENAME = TWO_KEYS.modify("key.rename", "Renames a key.")
             .redis("RENAME", 3, KeySpec.TWO)
             .at(RENAME_ROUTE)
-            .at(post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(Route.post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_RENAMENX = TWO_KEYS.modify(
                     "key.renamenx", "Renames a key, if no key has the new name.")
             .redis("RENAMENX", 3, KeySpec.TWO, FAST)
             .countedAs("rename")
-            .at(post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(Route.post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_COPY = TWO_KEYS.modify("key.copy", "Copies a value to another key.")
             .takes(optional(REPLACE))
             .redis("COPY", -3, KeySpec.TWO, DENYOOM)
-            .at(post("/api/v1/kv/{key}/copy")
+            .at(Route.post("/api/v1/kv/{key}/copy")
                     .about("Copy a value to another key.")
                     .reads(DESTINATION, optional(REPLACE))
-                    .answers(SUCCESS, optional(SOURCE_KEY), DESTINATION))
-            .at(post("/key/{key}/copy").compatible().reads(optional(SOURCE), DESTINATION, optional(REPLACE)));
+                    .answers(CommonFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
+            .at(Route.post("/key/{key}/copy").compatible().reads(optional(SOURCE), DESTINATION, optional(REPLACE)));
     static final CommandSpec KEY_TYPE = GENERIC.read("key.type", "Returns the type of a value.")
-            .answers(KEY, VALUE_TYPE)
+            .answers(KEY, KvFields.VALUE_TYPE)
             .of(ResourceKind.KEY, KEY)
             .redis("TYPE", 2, KeySpec.ONE, FAST)
             .at(TYPE_ROUTE)
-            .at(get("/key/{key}/type").compatible());
+            .at(Route.get("/key/{key}/type").compatible());
     static final CommandSpec KEY_EXISTS = GENERIC.read("key.exists", "Returns whether a key exists.")
             .answers(KEY, KvFields.EXISTS)
             .of(ResourceKind.KEY, KEY)
             .at(EXISTS_ROUTE)
-            .at(get("/key/{key}/exists").compatible());
+            .at(Route.get("/key/{key}/exists").compatible());
     static final CommandSpec KEY_RANDOMKEY = GENERIC.read("key.randomkey", "Returns a random key.")
             .answers(string("key", "Some key; null if there is none.").orNull())
             .redis("RANDOMKEY", 1, KeySpec.NONE)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/key/randomkey").compatible());
+            .at(Route.get("/key/randomkey").compatible());
     static final CommandSpec OBJECT = GENERIC.other(Permission.READ, "key.object", "Shows how a value is stored.")
             .redisOnly("OBJECT", -2, KeySpec.NONE);
     static final CommandSpec MEMORY_USAGE = GENERIC.read("memory.usage", "Returns how much memory a key takes.")
@@ -175,15 +146,15 @@ public final class KeyDescriptors {
                     integer("bytes", "The memory of the key and its value."),
                     string("human", "The same with a unit."))
             .of(ResourceKind.KEY, KEY)
-            .at(get("/memory/{key}/usage").compatible());
+            .at(Route.get("/memory/{key}/usage").compatible());
     public static final CommandSpec DUMP =
             GENERIC.read("key.dump", "Returns a value in the RDB format.").redisOnly("DUMP", 2, KeySpec.ONE);
     public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from what DUMP has returned.")
             .redisOnly("RESTORE", -4, KeySpec.ONE, DENYOOM)
             .with(CommandTrait.DANGEROUS);
     static final CommandSpec EXPIRE = RETRIED.write("kv.expire", "Lets a key expire after some seconds.")
-            .takes(DEADLINE)
-            .answers(RESULT)
+            .takes(KvFields.DEADLINE)
+            .answers(KvFields.RESULT)
             .redis("EXPIRE", -3, KeySpec.ONE, FAST);
     static final CommandSpec PEXPIRE = RETRIED.write("kv.pexpire", "Lets a key expire after some milliseconds.")
             .variantOf(EXPIRE)
@@ -196,31 +167,31 @@ public final class KeyDescriptors {
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
     static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")
-            .answers(REMAINING_TIME)
+            .answers(KvFields.REMAINING_TIME)
             .redis("EXPIRETIME", 2, KeySpec.ONE, FAST)
             .countedAs("ttl");
     static final CommandSpec PEXPIRETIME = ON_KEY.read("kv.pexpiretime", "Returns when a key expires, in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PEXPIRETIME", 2, KeySpec.ONE, FAST);
     static final CommandSpec TTL = ON_KEY.read("kv.ttl", "Returns after how many seconds a key expires.")
-            .answers(REMAINING_TIME)
+            .answers(KvFields.REMAINING_TIME)
             .redis("TTL", 2, KeySpec.ONE, FAST);
     static final CommandSpec PTTL = ON_KEY.read("kv.pttl", "Returns after how many milliseconds a key expires.")
             .variantOf(EXPIRETIME)
             .redis("PTTL", 2, KeySpec.ONE, FAST)
             .at(TTL_ROUTE);
     static final CommandSpec PERSIST = RETRIED.write("kv.persist", "Removes the time at which a key expires.")
-            .answers(RESULT)
+            .answers(KvFields.RESULT)
             .redis("PERSIST", 2, KeySpec.ONE, FAST)
             .at(PERSIST_ROUTE);
     static final CommandSpec SCAN = ALL.read("kv.scan", "Returns keys page by page.")
-            .takes(optional(PREFIX, PATTERN), PAGING)
-            .answers(SCAN_KEYS, COUNT, NEXT_CURSOR)
+            .takes(optional(CommonFields.PREFIX, KvFields.PATTERN), CommonFields.PAGING)
+            .answers(KvFields.SCAN_KEYS, CommonFields.COUNT, CommonFields.NEXT_CURSOR)
             .redis("SCAN", -2, KeySpec.NONE)
             .at(PAGE_ROUTE);
     static final CommandSpec KEYS = ALL.read("kv.keys", "Returns the keys that match a pattern.")
-            .takes(optional(PREFIX, PATTERN), PAGING)
-            .answers(SCAN_KEYS, COUNT, NEXT_CURSOR)
+            .takes(optional(CommonFields.PREFIX, KvFields.PATTERN), CommonFields.PAGING)
+            .answers(KvFields.SCAN_KEYS, CommonFields.COUNT, CommonFields.NEXT_CURSOR)
             .redis("KEYS", 2, KeySpec.NONE)
             .with(CommandTrait.DANGEROUS);
     static final CommandSpec DBSIZE = ALL.read("kv.dbsize", "Returns the number of keys.")
@@ -228,17 +199,17 @@ public final class KeyDescriptors {
             .redis("DBSIZE", 1, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES);
     static final CommandSpec STATS = ALL.read("kv.stats", "Returns figures about all keys.")
-            .answers(KEY_STATS)
+            .answers(KvFields.KEY_STATS)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/api/v1/kv-stats"))
-            .at(get("/kv/stats").compatible());
+            .at(Route.get("/api/v1/kv-stats"))
+            .at(Route.get("/kv/stats").compatible());
     static final CommandSpec MOVE =
             GENERIC.modify("key.move", "Moves a key to another database.").redisOnly("MOVE", 3, KeySpec.ONE, FAST);
     static final CommandSpec SWAPDB = ALL.modify("kv.swapdb", "Exchanges two databases.")
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
     static final CommandSpec FLUSHALL = ALL.write("kv.flushall", "Removes all keys.")
-            .answers(FLUSHED)
+            .answers(KvFields.FLUSHED)
             .redis("FLUSHALL", -1, KeySpec.NONE)
             .countedAs("flush")
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)

@@ -1,8 +1,6 @@
 package io.synap.server.data.kv;
 
 import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.ERROR;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -14,17 +12,16 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.ofValue;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.NUMBER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 
 /** The fields of the commands on keys. Immutable. */
 final class KvFields {
@@ -42,7 +39,7 @@ final class KvFields {
     static final Field EXPIRE_AT_MS = integer("expire_at_ms", "The time of expiry.");
     static final Field AT = integer("at", "The time of expiry, in seconds since 1970.");
     static final Field AT_MS = integer("at_ms", "The time of expiry.");
-    static final Field EXPIRY = map("expiry", ANY, "The expiry in the form of the published protocol.");
+    static final Field EXPIRY = map("expiry", JsonType.ANY, "The expiry in the form of the published protocol.");
     static final Field NX = flag("nx", "Only if the key is absent.");
     static final Field XX = flag("xx", "Only if the key exists.");
     static final Field KEEP_TTL = flag("keep_ttl", "Keep the time to live that the key has.");
@@ -106,7 +103,7 @@ final class KvFields {
     private static final FieldSchema KEY_PAIR = type("KeyPair", KEY, NEW_VALUE, optional(TTL, TTL_MS));
     static final Field PAIRS = field(
             "pairs",
-            anyOf(mapOf(ANY), arrayOf(KEY_PAIR), arrayOf(arrayOf(ANY))),
+            anyOf(mapOf(JsonType.ANY), arrayOf(KEY_PAIR), arrayOf(arrayOf(JsonType.ANY))),
             "The values by their keys, or a list of pairs.");
     static final FieldSchema PAIR = FieldSchema.of(KEY, NEW_VALUE, DEADLINE);
     private static final FieldSchema SHORT_VALUE = type(
@@ -118,13 +115,13 @@ final class KvFields {
                     ENCODING,
                     VERSION.about("As in GET /api/v1/kv/{key}."),
                     TTL_MS.about("As in GET /api/v1/kv/{key}."),
-                    ERROR));
+                    CommonFields.ERROR));
     static final FieldSchema BARE_RESULT = ofValue(
-            anyOf(STRING, arrayOf(INTEGER), SHORT_VALUE, NULL),
+            anyOf(STRING, arrayOf(JsonType.INTEGER), SHORT_VALUE, JsonType.NULL),
             "The value; with version=true an object. For an absent key, null or an object with error.");
     static final FieldSchema ENCODED_VALUE = optional(TEXT_VALUE, VALUE_BASE64, ENCODING);
     static final FieldSchema SET_RESULT = FieldSchema.of(
-            SUCCESS,
+            CommonFields.SUCCESS,
             KEY,
             flag("written", "False if a condition has prevented the write."),
             VERSION,
@@ -139,7 +136,7 @@ final class KvFields {
             integer("value", "The sum."),
             optional(string("value_text", "The sum as text, if a double cannot hold it.")),
             VERSION);
-    static final FieldSchema MOVED = FieldSchema.of(SUCCESS, SOURCE_KEY, DESTINATION);
+    static final FieldSchema MOVED = FieldSchema.of(CommonFields.SUCCESS, SOURCE_KEY, DESTINATION);
     static final FieldSchema EXPIRY_TIMES = FieldSchema.of(
             integer("ttl", "The remaining seconds.").orNull(),
             integer("ttl_ms", "The remaining milliseconds.").orNull(),

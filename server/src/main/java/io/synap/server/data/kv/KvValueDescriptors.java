@@ -2,9 +2,6 @@ package io.synap.server.data.kv;
 
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.COUNT;
-import static io.synap.protocol.command.CommonFields.CREATED;
-import static io.synap.protocol.command.CommonFields.ENCODING;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
@@ -17,46 +14,23 @@ import static io.synap.protocol.command.Route.post;
 import static io.synap.protocol.command.Route.put;
 import static io.synap.server.data.kv.KvFields.AMOUNT;
 import static io.synap.server.data.kv.KvFields.BARE_RESULT;
-import static io.synap.server.data.kv.KvFields.BURST;
-import static io.synap.server.data.kv.KvFields.DEADLINE;
-import static io.synap.server.data.kv.KvFields.DECIMAL_AMOUNT;
-import static io.synap.server.data.kv.KvFields.DELTA;
 import static io.synap.server.data.kv.KvFields.ENCODED_VALUE;
-import static io.synap.server.data.kv.KvFields.END;
-import static io.synap.server.data.kv.KvFields.EXPIRE_AT_MS;
 import static io.synap.server.data.kv.KvFields.IF_VERSION;
-import static io.synap.server.data.kv.KvFields.INCREMENTED;
 import static io.synap.server.data.kv.KvFields.KEEP_TTL;
 import static io.synap.server.data.kv.KvFields.KEY;
-import static io.synap.server.data.kv.KvFields.KEYS;
-import static io.synap.server.data.kv.KvFields.KEY_BASE64;
-import static io.synap.server.data.kv.KvFields.KEY_VALUE;
 import static io.synap.server.data.kv.KvFields.LENGTH;
 import static io.synap.server.data.kv.KvFields.NEW_VALUE;
 import static io.synap.server.data.kv.KvFields.NX;
-import static io.synap.server.data.kv.KvFields.OFFSET;
-import static io.synap.server.data.kv.KvFields.OLD_VALUE;
 import static io.synap.server.data.kv.KvFields.PAIRS;
-import static io.synap.server.data.kv.KvFields.PERIOD_MS;
-import static io.synap.server.data.kv.KvFields.PERSIST;
-import static io.synap.server.data.kv.KvFields.QUANTITY;
-import static io.synap.server.data.kv.KvFields.RATE;
-import static io.synap.server.data.kv.KvFields.RAW;
-import static io.synap.server.data.kv.KvFields.SET_ARGUMENTS;
-import static io.synap.server.data.kv.KvFields.SET_RESULT;
-import static io.synap.server.data.kv.KvFields.START;
-import static io.synap.server.data.kv.KvFields.TEXT_VALUE;
 import static io.synap.server.data.kv.KvFields.TTL;
 import static io.synap.server.data.kv.KvFields.TTL_MS;
-import static io.synap.server.data.kv.KvFields.TYPE;
-import static io.synap.server.data.kv.KvFields.VALUE_BASE64;
 import static io.synap.server.data.kv.KvFields.VERSION;
-import static io.synap.server.data.kv.KvFields.WITH_VERSION;
 import static io.synap.server.data.kv.KvFields.XX;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
@@ -69,23 +43,23 @@ public final class KvValueDescriptors {
             .withPreconditions()
             .answersAs("application/json", "application/octet-stream")
             .about("Read a value, with its version as entity tag.")
-            .query(optional(RAW))
-            .answers(optional(KEY, KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
+            .query(optional(KvFields.RAW))
+            .answers(optional(KEY, KvFields.KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
 
     static final Route PUT_ROUTE = put("/api/v1/kv/{key}")
             .body(Route.Body.RAW)
             .withPreconditions()
             .about("Set a value: the body as it is, or a JSON object.")
-            .query(optional(RAW, TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
-            .reads(NEW_VALUE, optional(TTL, TTL_MS, EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
+            .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
+            .reads(NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
             .answers(
-                    optional(KEY, KEY_BASE64),
+                    optional(KEY, KvFields.KEY_BASE64),
                     VERSION,
-                    CREATED,
+                    CommonFields.CREATED,
                     optional(
-                            OLD_VALUE,
+                            KvFields.OLD_VALUE,
                             string("old_value_base64", "The previous value, if it is not UTF-8."),
-                            ENCODING));
+                            CommonFields.ENCODING));
 
     static final Route GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
             .about("Set a value and return the old one.")
@@ -93,8 +67,8 @@ public final class KvValueDescriptors {
                     optional(
                             string("value", "The previous value; null if the key was absent.")
                                     .orNull(),
-                            VALUE_BASE64,
-                            ENCODING),
+                            KvFields.VALUE_BASE64,
+                            CommonFields.ENCODING),
                     VERSION);
 
     static final Route GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
@@ -103,10 +77,10 @@ public final class KvValueDescriptors {
 
     static final Route MGET_ROUTE = post("/api/v1/kv/mget")
             .about("Read several keys.")
-            .answers(array("data", KEY_VALUE, "One item for each key, in the order of the request."));
+            .answers(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
 
     static final Route MSET_ROUTE =
-            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, COUNT);
+            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, CommonFields.COUNT);
 
     static final Route MSETNX_ROUTE =
             post("/api/v1/kv/msetnx").about("Set several keys in one step if none of them exists.");
@@ -120,14 +94,14 @@ public final class KvValueDescriptors {
     private static final CommandGroup RETRIED = ON_KEY.each(command -> command.retried(RetrySafety.IN_SESSION));
 
     static final CommandSpec GET = ON_KEY.read("kv.get", "Returns the value of a key.")
-            .takes(optional(TYPE, WITH_VERSION))
+            .takes(optional(KvFields.TYPE, KvFields.WITH_VERSION))
             .redis("GET", 2, KeySpec.ONE, FAST)
             .answers(BARE_RESULT)
             .at(GET_ROUTE)
             .at(get("/kv/get/{key}").compatible().about("Return a value as a string, or as numbers with type=bytes."));
     static final CommandSpec SET = RETRIED.write("kv.set", "Sets a key, if its condition holds.")
-            .takes(SET_ARGUMENTS)
-            .answers(SET_RESULT)
+            .takes(KvFields.SET_ARGUMENTS)
+            .answers(KvFields.SET_RESULT)
             .redis("SET", -3, KeySpec.ONE, DENYOOM)
             .at(PUT_ROUTE)
             .at(post("/kv/set").compatible());
@@ -151,14 +125,14 @@ public final class KvValueDescriptors {
             .countedAs("getset")
             .at(GETDEL_ROUTE);
     static final CommandSpec GETEX = ON_KEY.take("kv.getex", "Returns a value and changes when the key expires.")
-            .takes(DEADLINE, optional(PERSIST, TYPE, WITH_VERSION))
+            .takes(KvFields.DEADLINE, optional(KvFields.PERSIST, KvFields.TYPE, KvFields.WITH_VERSION))
             .redis("GETEX", -2, KeySpec.ONE, FAST)
             .retried(RetrySafety.FREELY)
             .countedAs("getset");
     static final CommandSpec MGET = ALL.read("kv.mget", "Returns the values of several keys.")
-            .takes(KEYS)
+            .takes(KvFields.KEYS)
             .answers(array("values", ANY, "The value of each key; null if it is absent."))
-            .of(ResourceKind.KEY, KEYS)
+            .of(ResourceKind.KEY, KvFields.KEYS)
             .redis("MGET", -2, KeySpec.ALL, FAST)
             .at(MGET_ROUTE);
     static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys in one step.")
@@ -187,31 +161,31 @@ public final class KvValueDescriptors {
             .at(get("/api/v1/kv/{key}/strlen").about("Return the length of a value in bytes; 0 if the key is absent."))
             .at(get("/kv/{key}/strlen").compatible());
     static final CommandSpec GETRANGE = ON_KEY.read("kv.getrange", "Returns a part of a value.")
-            .takes(START, END)
+            .takes(KvFields.START, KvFields.END)
             .redis("GETRANGE", 4, KeySpec.ONE)
             .answers(BARE_RESULT)
             .at(GETRANGE_ROUTE)
             .at(get("/kv/{key}/getrange").compatible());
     static final CommandSpec SUBSTR = ON_KEY.read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
-            .takes(START, END)
+            .takes(KvFields.START, KvFields.END)
             .redis("SUBSTR", 4, KeySpec.ONE)
             .countedAs("getrange");
     static final CommandSpec SETRANGE = RETRIED.write("kv.setrange", "Overwrites a part of a value.")
-            .takes(OFFSET, NEW_VALUE)
+            .takes(KvFields.OFFSET, NEW_VALUE)
             .answers(LENGTH, VERSION)
             .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
             .at(post("/api/v1/kv/{key}/setrange"))
             .at(post("/kv/{key}/setrange").compatible());
     static final CommandSpec INCR = RETRIED.modify("kv.incr", "Adds one to an integer.")
-            .takes(optional(AMOUNT, DELTA))
-            .answers(INCREMENTED)
+            .takes(optional(AMOUNT, KvFields.DELTA))
+            .answers(KvFields.INCREMENTED)
             .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec DECR = RETRIED.modify("kv.decr", "Subtracts one from an integer.")
             .variantOf(INCR)
             .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBY = RETRIED.modify("kv.incrby", "Adds to an integer.")
             .takes(AMOUNT)
-            .answers(INCREMENTED)
+            .answers(KvFields.INCREMENTED)
             .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incr")
             .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").reads(optional(AMOUNT)));
@@ -219,13 +193,13 @@ public final class KvValueDescriptors {
             .variantOf(INCRBY)
             .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBYFLOAT = RETRIED.modify("kv.incrbyfloat", "Adds to a decimal number.")
-            .takes(DECIMAL_AMOUNT)
-            .answers(TEXT_VALUE, VERSION)
+            .takes(KvFields.DECIMAL_AMOUNT)
+            .answers(KvFields.TEXT_VALUE, VERSION)
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incrfloat")
             .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; answered as text, exactly."));
     static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes from a rate limiter, if enough is left.")
-            .takes(RATE, optional(PERIOD_MS, BURST, QUANTITY))
+            .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
             .answers(
                     flag("allowed", "Whether enough was left. If not, nothing was taken."),
                     integer("limit", "How many are allowed at once."),

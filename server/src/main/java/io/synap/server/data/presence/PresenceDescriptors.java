@@ -1,10 +1,6 @@
 package io.synap.server.data.presence;
 
 import static io.synap.protocol.command.CommandFlag.LOADING;
-import static io.synap.protocol.command.CommonFields.PAGE;
-import static io.synap.protocol.command.CommonFields.PAGING;
-import static io.synap.protocol.command.CommonFields.SUBSCRIPTION;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -36,21 +32,21 @@ public final class PresenceDescriptors {
             optional(INFO),
             integer("connections", "The number of its connections."),
             integer("since", "When it joined."));
-    private static final FieldSchema PRESENCE_PAGE = type("PresencePage", PAGE, ROOM);
+    private static final FieldSchema PRESENCE_PAGE = type("PresencePage", CommonFields.PAGE, ROOM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PRESENCE);
 
     static final CommandSpec PRESENCE_LIST = ofRoom("list", "Lists the members who are present in a room.")
-            .takes(PAGING)
+            .takes(CommonFields.PAGING)
             .answers(
                     array("data", PRESENT_MEMBER, "The members."),
                     field("metadata", PRESENCE_PAGE, "The position of this page."))
             .at(get("/api/v1/presence/{room}"));
     static final CommandSpec PRESENCE_JOIN = ofRoom("join", "Joins a room until the subscription ends.")
-            .takes(optional(MEMBER, INFO, WATCH, SUBSCRIPTION, CommonFields.CREDIT))
-            .answers(SUBSCRIPTION, ROOM, optional(MEMBER, integer("members", "The number of members.")));
+            .takes(optional(MEMBER, INFO, WATCH, CommonFields.SUBSCRIPTION, CommonFields.CREDIT))
+            .answers(CommonFields.SUBSCRIPTION, ROOM, optional(MEMBER, integer("members", "The number of members.")));
     static final CommandSpec PRESENCE_LEAVE =
-            ofRoom("leave", "Leaves a room.").takes(SUBSCRIPTION).answers(SUCCESS);
+            ofRoom("leave", "Leaves a room.").takes(CommonFields.SUBSCRIPTION).answers(CommonFields.SUCCESS);
 
     private PresenceDescriptors() {}
 

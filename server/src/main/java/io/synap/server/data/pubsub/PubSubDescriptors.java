@@ -1,12 +1,8 @@
 package io.synap.server.data.pubsub;
 
-import static io.synap.protocol.command.CommandFlag.FAST;
 import static io.synap.protocol.command.CommandFlag.LOADING;
-import static io.synap.protocol.command.CommandFlag.NOSCRIPT;
 import static io.synap.protocol.command.CommandFlag.STALE;
-import static io.synap.protocol.command.CommonFields.COUNT;
 import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.LIMIT;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
@@ -17,14 +13,13 @@ import static io.synap.protocol.command.FieldSchema.ofValue;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
@@ -74,7 +69,7 @@ public final class PubSubDescriptors {
             integer("subscriptions", "The number of subscriptions."));
 
     // These routes have handlers of their own.
-    static final Route CHANNELS_ROUTE = get("/api/v1/channels")
+    static final Route CHANNELS_ROUTE = Route.get("/api/v1/channels")
             .about("List channels that have subscriptions by name, with their number.")
             .answers(pageOf(CHANNEL_INFO, "The channels."));
 
@@ -88,24 +83,24 @@ public final class PubSubDescriptors {
                     optional(TOPIC),
                     integer("subscribers_matched", "The number of subscriptions that receive it."))
             .of(ResourceKind.CHANNEL, TOPIC)
-            .redis("PUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, FAST)
+            .redis("PUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, CommandFlag.FAST)
             .pathVariables(CHANNEL)
-            .at(post("/api/v1/channels/{channel}/messages")
+            .at(Route.post("/api/v1/channels/{channel}/messages")
                     .about("Publish a message to the present subscribers of a channel.")
                     .reads(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
-            .at(post("/pubsub/{topic}/publish").compatible());
+            .at(Route.post("/pubsub/{topic}/publish").compatible());
     static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
-            .redis("SUBSCRIBE", -2, KeySpec.NONE, CommandFlag.PUBSUB, NOSCRIPT, LOADING, STALE)
+            .redis("SUBSCRIBE", -2, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
-            .at(post("/pubsub/subscribe")
+            .at(Route.post("/pubsub/subscribe")
                     .compatible()
                     .about("Register a subscriber, which receives nothing without a connection.")
                     .reads(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.other(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
-            .redis("UNSUBSCRIBE", -1, KeySpec.NONE, CommandFlag.PUBSUB, NOSCRIPT, LOADING, STALE)
+            .redis("UNSUBSCRIBE", -1, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
-            .at(post("/pubsub/unsubscribe")
+            .at(Route.post("/pubsub/unsubscribe")
                     .compatible()
                     .about("End a registered subscriber's topics, or all of them.")
                     .reads(optional(SUBSCRIBER_ID, TOPICS)));
@@ -113,7 +108,7 @@ public final class PubSubDescriptors {
     static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
     static final CommandSpec SPUBLISH = ALL.other(
                     Permission.WRITE, "pubsub.spublish", "Publishes a message to a shard channel.")
-            .redisOnly("SPUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, FAST);
+            .redisOnly("SPUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, CommandFlag.FAST);
     static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");
     static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
     static final CommandSpec PUBSUB = ALL.other(
@@ -121,19 +116,19 @@ public final class PubSubDescriptors {
             .redisOnly("PUBSUB", -2, KeySpec.NONE);
     static final CommandSpec TOPICS_COMMAND = ALL.other(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
-            .takes(optional(MATCH, LIMIT))
-            .answers(TOPICS, COUNT)
+            .takes(optional(MATCH, CommonFields.LIMIT))
+            .answers(TOPICS, CommonFields.COUNT)
             .at(CHANNELS_ROUTE)
-            .at(get("/pubsub/topics").compatible());
+            .at(Route.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.other(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
             .answers(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
             .of(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
-            .at(get("/api/v1/channels/{channel}")
+            .at(Route.get("/api/v1/channels/{channel}")
                     .about("Return the number of subscriptions to a channel by its name.")
                     .query(FieldSchema.NONE))
-            .at(get("/pubsub/{topic}/info").compatible());
+            .at(Route.get("/pubsub/{topic}/info").compatible());
     static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns figures about all channels.")
             .answers(
                     integer("total_topics", "The number of channels with subscriptions by name."),
@@ -143,12 +138,12 @@ public final class PubSubDescriptors {
                     integer("messages_delivered", "The number since the start."),
                     integer("slow_consumers", "How often a subscriber has read too slowly."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(get("/pubsub/stats").compatible());
+            .at(Route.get("/pubsub/stats").compatible());
 
     private PubSubDescriptors() {}
 
     private static CommandSpec subscription(String name, int arity, String summary) {
         return ALL.other(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
-                .redisOnly(name, arity, KeySpec.NONE, CommandFlag.PUBSUB, NOSCRIPT, LOADING, STALE);
+                .redisOnly(name, arity, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE);
     }
 }

@@ -1,85 +1,47 @@
 package io.synap.server.data.queue;
 
-import static io.synap.protocol.command.CommandFlag.BLOCKING;
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
 import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.CREATED;
 import static io.synap.protocol.command.CommonFields.DELETED;
 import static io.synap.protocol.command.CommonFields.NEXT_CURSOR;
-import static io.synap.protocol.command.CommonFields.PAGE_METADATA;
-import static io.synap.protocol.command.CommonFields.PAGING;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
-import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.FieldSchema.optional;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.patch;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 import static io.synap.server.core.command.DeliveryFields.BACKOFF;
 import static io.synap.server.core.command.DeliveryFields.CONSUMER;
-import static io.synap.server.core.command.DeliveryFields.DEAD_LETTER_FILTER;
-import static io.synap.server.core.command.DeliveryFields.DELIVERY_COUNT;
 import static io.synap.server.core.command.DeliveryFields.DELIVERY_ERROR;
-import static io.synap.server.core.command.DeliveryFields.FORCE;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL_NAMES;
 import static io.synap.server.core.command.DeliveryFields.ITEM_RESULTS;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;
-import static io.synap.server.core.command.DeliveryFields.PURGED;
 import static io.synap.server.core.command.DeliveryFields.RATE_PER_SECOND;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
-import static io.synap.server.core.command.DeliveryFields.REDELIVERED;
 import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
-import static io.synap.server.core.command.DeliveryFields.REDRIVE_STATE;
 import static io.synap.server.core.command.DeliveryFields.RELEASE;
-import static io.synap.server.core.command.DeliveryFields.RESULTS;
 import static io.synap.server.data.queue.QueueFields.COMPATIBLE_SETTINGS;
-import static io.synap.server.data.queue.QueueFields.CONFIG;
-import static io.synap.server.data.queue.QueueFields.CONFIGURED_QUEUE;
 import static io.synap.server.data.queue.QueueFields.CONSUMER_ID;
-import static io.synap.server.data.queue.QueueFields.DATA;
 import static io.synap.server.data.queue.QueueFields.DELAY_MS;
-import static io.synap.server.data.queue.QueueFields.DELAY_SECS;
 import static io.synap.server.data.queue.QueueFields.DELIVERIES;
-import static io.synap.server.data.queue.QueueFields.DEPTH;
-import static io.synap.server.data.queue.QueueFields.ID;
 import static io.synap.server.data.queue.QueueFields.IDS;
 import static io.synap.server.data.queue.QueueFields.LEASE;
 import static io.synap.server.data.queue.QueueFields.MAX;
-import static io.synap.server.data.queue.QueueFields.MAX_DELIVERIES;
-import static io.synap.server.data.queue.QueueFields.MAX_RETRIES;
 import static io.synap.server.data.queue.QueueFields.MESSAGE_ID;
 import static io.synap.server.data.queue.QueueFields.NAME;
 import static io.synap.server.data.queue.QueueFields.NEW_MESSAGE;
-import static io.synap.server.data.queue.QueueFields.NX;
-import static io.synap.server.data.queue.QueueFields.PAUSED;
-import static io.synap.server.data.queue.QueueFields.PREVIEW;
-import static io.synap.server.data.queue.QueueFields.PRIORITY;
-import static io.synap.server.data.queue.QueueFields.PUBLISHED_MESSAGE;
-import static io.synap.server.data.queue.QueueFields.PUBLISHED_MESSAGES;
-import static io.synap.server.data.queue.QueueFields.PUBLISHED_MS;
 import static io.synap.server.data.queue.QueueFields.QUEUE;
 import static io.synap.server.data.queue.QueueFields.QUEUE_SETTINGS;
 import static io.synap.server.data.queue.QueueFields.QUEUE_STATS;
-import static io.synap.server.data.queue.QueueFields.QUEUE_SUMMARY;
 import static io.synap.server.data.queue.QueueFields.RECEIVED_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.REQUEUE;
-import static io.synap.server.data.queue.QueueFields.SCOPE;
 import static io.synap.server.data.queue.QueueFields.SETTINGS;
-import static io.synap.server.data.queue.QueueFields.STORED_MESSAGE;
 import static io.synap.server.data.queue.QueueFields.TYPE;
 
 import io.synap.protocol.command.CommandFamily;
@@ -87,106 +49,109 @@ import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
+import io.synap.server.core.command.DeliveryFields;
 
 /** The commands on queues. Immutable. */
 public final class QueueDescriptors {
     // These routes have handlers of their own.
-    static final Route CONSUME_ROUTE = get("/queue/{queue}/consume/{consumer}")
+    static final Route CONSUME_ROUTE = Route.get("/queue/{queue}/consume/{consumer}")
             .compatible()
             .changing()
             .about("Receive one message with its payload as bytes; all fields are null if there is none.")
-            .query(optional(WAIT_MS), LEASE, optional(NO_ACK, TYPE))
+            .query(optional(CommonFields.WAIT_MS), LEASE, optional(NO_ACK, TYPE))
             .answers(
                     MESSAGE_ID.orNull(),
                     field(
                             "payload",
-                            anyOf(STRING, arrayOf(INTEGER), NULL),
+                            anyOf(STRING, arrayOf(JsonType.INTEGER), JsonType.NULL),
                             "The payload as numbers, or in the form that type asks for."),
-                    PRIORITY.orNull(),
+                    QueueFields.PRIORITY.orNull(),
                     QueueFields.RETRY_COUNT.orNull(),
-                    MAX_RETRIES.orNull(),
-                    field("headers", anyOf(mapOf(STRING), NULL), "The headers of the message."),
+                    QueueFields.MAX_RETRIES.orNull(),
+                    field("headers", anyOf(mapOf(STRING), JsonType.NULL), "The headers of the message."),
                     optional(
                             RECEIPT.orNull(),
-                            DELIVERY_COUNT.orNull(),
-                            REDELIVERED,
-                            MAX_DELIVERIES.orNull(),
-                            PUBLISHED_MS.orNull(),
+                            DeliveryFields.DELIVERY_COUNT.orNull(),
+                            DeliveryFields.REDELIVERED,
+                            QueueFields.MAX_DELIVERIES.orNull(),
+                            QueueFields.PUBLISHED_MS.orNull(),
                             QueueFields.LEASE_DEADLINE_MS.orNull()));
 
-    static final Route CONFIGURE_ROUTE = put("/api/v1/queues/{queue}")
+    static final Route CONFIGURE_ROUTE = Route.put("/api/v1/queues/{queue}")
             .about("Create a queue, or change some of its settings.")
             .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
-            .answers(CONFIGURED_QUEUE);
+            .answers(QueueFields.CONFIGURED_QUEUE);
 
-    static final Route UPDATE_ROUTE = patch("/api/v1/queues/{queue}")
+    static final Route UPDATE_ROUTE = Route.patch("/api/v1/queues/{queue}")
             .about("Change some settings of a queue that exists.")
             .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
-            .answers(CONFIGURED_QUEUE);
+            .answers(QueueFields.CONFIGURED_QUEUE);
 
-    static final Route DESCRIBE_ROUTE = get("/api/v1/queues/{queue}")
+    static final Route DESCRIBE_ROUTE = Route.get("/api/v1/queues/{queue}")
             .about("Return the settings and statistics of a queue.")
             .answers(NAME, SETTINGS, field("stats", QUEUE_STATS, "The figures of the queue."), optional(INTERNAL));
 
-    static final Route PAGE_ROUTE = get("/api/v1/queues")
+    static final Route PAGE_ROUTE = Route.get("/api/v1/queues")
             .about("List queues with their statistics in pages.")
-            .answers(pageOf(QUEUE_SUMMARY, "The queues."));
+            .answers(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
 
-    static final Route PURGE_DEAD_ROUTE = delete("/api/v1/queues/{queue}/dead-letters")
+    static final Route PURGE_DEAD_ROUTE = Route.delete("/api/v1/queues/{queue}/dead-letters")
             .about("Remove all dead letters.")
             .query(FieldSchema.NONE);
 
-    static final Route REMOVE_DEAD_ROUTE = delete("/api/v1/queues/{queue}/dead-letters/{id}")
+    static final Route REMOVE_DEAD_ROUTE = Route.delete("/api/v1/queues/{queue}/dead-letters/{id}")
             .status(204)
             .about("Remove a dead letter.")
             .query(FieldSchema.NONE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.QUEUE);
     private static final CommandGroup ON_QUEUE =
-            ALL.of(ResourceKind.QUEUE, QUEUE).each(command -> command.pathVariables(ID));
+            ALL.of(ResourceKind.QUEUE, QUEUE).each(command -> command.pathVariables(QueueFields.ID));
     private static final CommandGroup INSPECT = ON_QUEUE.each(command -> command.needs(Permission.INSPECT));
     private static final CommandGroup SETTLING = ON_QUEUE.each(command ->
             command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(optional(SUCCESS, ITEM_RESULTS)));
 
     static final CommandSpec PUBLISH = ON_QUEUE.write("queue.publish", "Adds a message to a queue.")
             .takes(NEW_MESSAGE)
-            .answers(PUBLISHED_MESSAGE)
+            .answers(QueueFields.PUBLISHED_MESSAGE)
             .retried(RetrySafety.IN_SESSION)
-            .redis("QPUBLISH", -3, KeySpec.ONE, DENYOOM, FAST)
-            .at(post("/api/v1/queues/{queue}/messages")
+            .redis("QPUBLISH", -3, KeySpec.ONE, CommandFlag.DENYOOM, FAST)
+            .at(Route.post("/api/v1/queues/{queue}/messages")
                     .status(201)
                     .about("Publish a message, or all of messages or none.")
                     .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES))
-                    .answers(optional(PUBLISHED_MESSAGE, PUBLISHED_MESSAGES)))
-            .at(post("/queue/{queue}/publish").compatible().reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
+                    .answers(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
+            .at(Route.post("/queue/{queue}/publish").compatible().reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
     static final CommandSpec MPUBLISH = ON_QUEUE.write(
                     "queue.mpublish", "Adds several messages to a queue in one step.")
             .takes(QueueFields.MESSAGES)
-            .answers(PUBLISHED_MESSAGES)
+            .answers(QueueFields.PUBLISHED_MESSAGES)
             .retried(RetrySafety.IN_SESSION)
-            .redis("QMPUBLISH", -5, KeySpec.ONE, DENYOOM)
+            .redis("QMPUBLISH", -5, KeySpec.ONE, CommandFlag.DENYOOM)
             .countedAs("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
                     "queue.receive", "Delivers messages under a lease, and can wait for them.")
-            .takes(optional(MAX, CONSUMER, WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(optional(MAX, CONSUMER, CommonFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
-            .redis("QRECEIVE", -3, KeySpec.ONE, BLOCKING)
+            .redis("QRECEIVE", -3, KeySpec.ONE, CommandFlag.BLOCKING)
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(post("/api/v1/queues/{queue}/receive")
+            .at(Route.post("/api/v1/queues/{queue}/receive")
                     .about("Receive messages with a lease, and wait for them with wait_ms.")
-                    .reads(optional(CONSUMER, CONSUMER_ID, MAX), LEASE, optional(WAIT_MS, NO_ACK, TYPE)));
+                    .reads(optional(CONSUMER, CONSUMER_ID, MAX), LEASE, optional(CommonFields.WAIT_MS, NO_ACK, TYPE)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
                     "queue.consume", "Delivers one message, in the form of the published protocol.")
-            .takes(optional(CONSUMER_ID, WAIT_MS, NO_ACK, TYPE), LEASE)
-            .answers(field("message", anyOf(RECEIVED_MESSAGE, NULL), "The message; null if there is none."))
+            .takes(optional(CONSUMER_ID, CommonFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .answers(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
             .needs(Permission.READ)
             .redis("QCONSUME", 3, KeySpec.ONE)
             .countedAs("receive")
@@ -199,150 +164,150 @@ public final class QueueDescriptors {
     static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries: their messages are done.")
             .takes(DELIVERIES)
             .redis("QACK", -3, KeySpec.ONE, FAST)
-            .at(post("/api/v1/queues/{queue}/messages/{id}/ack")
+            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/ack")
                     .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
                     .reads(FieldSchema.NONE)
                     .answers(SUCCESS))
-            .at(post("/api/v1/queues/{queue}/ack")
+            .at(Route.post("/api/v1/queues/{queue}/ack")
                     .about("Acknowledge several messages.")
                     .reads(RECEIPTS)
                     .answers(ITEM_RESULTS))
-            .at(post("/queue/{queue}/ack")
+            .at(Route.post("/queue/{queue}/ack")
                     .compatible()
                     .about("Acknowledge a message.")
                     .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
     static final CommandSpec NACK = SETTLING.write(
                     "queue.nack", "Returns messages to the queue, at once or after a delay.")
-            .takes(DELIVERIES, optional(DELAY_MS, DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+            .takes(DELIVERIES, optional(DELAY_MS, QueueFields.DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
             .redis("QNACK", -3, KeySpec.ONE)
-            .at(post("/api/v1/queues/{queue}/messages/{id}/nack")
+            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/nack")
                     .about("Return a message to the queue: at once, after a delay, or with backoff.")
                     .reads(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .answers(SUCCESS))
-            .at(post("/api/v1/queues/{queue}/nack")
+            .at(Route.post("/api/v1/queues/{queue}/nack")
                     .about("Return several messages to the queue.")
                     .reads(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .answers(ITEM_RESULTS))
-            .at(post("/queue/{queue}/nack")
+            .at(Route.post("/queue/{queue}/nack")
                     .compatible()
                     .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
                     .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
     static final CommandSpec REJECT = SETTLING.write("queue.reject", "Turns messages into dead letters.")
             .takes(DELIVERIES, optional(DELIVERY_ERROR))
             .redis("QREJECT", -3, KeySpec.ONE)
-            .at(post("/api/v1/queues/{queue}/messages/{id}/reject")
+            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/reject")
                     .about("Turn a message into a dead letter.")
                     .reads(optional(DELIVERY_ERROR))
                     .answers(SUCCESS))
-            .at(post("/api/v1/queues/{queue}/reject")
+            .at(Route.post("/api/v1/queues/{queue}/reject")
                     .about("Turn several messages into dead letters.")
                     .reads(RECEIPTS, optional(DELIVERY_ERROR))
                     .answers(ITEM_RESULTS));
     static final CommandSpec EXTEND = SETTLING.write("queue.extend", "Extends the leases of deliveries.")
             .takes(DELIVERIES, LEASE)
             .redis("QEXTEND", -4, KeySpec.ONE, FAST)
-            .at(post("/api/v1/queues/{queue}/messages/{id}/extend")
+            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/extend")
                     .about("Set a new lease, which starts now.")
                     .reads(LEASE)
                     .answers(SUCCESS))
-            .at(post("/api/v1/queues/{queue}/extend")
+            .at(Route.post("/api/v1/queues/{queue}/extend")
                     .about("Set new leases, which start now.")
                     .reads(RECEIPTS, LEASE)
                     .answers(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
             .takes(MESSAGE_ID, optional(TYPE))
-            .answers(STORED_MESSAGE)
-            .at(get("/api/v1/queues/{queue}/messages/{id}")
+            .answers(QueueFields.STORED_MESSAGE)
+            .at(Route.get("/api/v1/queues/{queue}/messages/{id}")
                     .about("Return a message in any state without receiving it.")
                     .query(optional(TYPE)));
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
-            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(CONFIG, NX, NAME))
-            .answers(SUCCESS, QUEUE, CREATED)
+            .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
+            .answers(SUCCESS, QUEUE, CommonFields.CREATED)
             .retried(RetrySafety.FREELY)
-            .redis("QCREATE", -2, KeySpec.ONE, DENYOOM)
+            .redis("QCREATE", -2, KeySpec.ONE, CommandFlag.DENYOOM)
             .at(CONFIGURE_ROUTE)
             .at(UPDATE_ROUTE)
-            .at(post("/queue/{queue}").compatible());
+            .at(Route.post("/queue/{queue}").compatible());
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
-            .takes(optional(PREVIEW), PAGING)
-            .answers(DATA, PAGE_METADATA)
-            .at(get("/api/v1/queues/{queue}/messages")
+            .takes(optional(QueueFields.PREVIEW), CommonFields.PAGING)
+            .answers(QueueFields.DATA, CommonFields.PAGE_METADATA)
+            .at(Route.get("/api/v1/queues/{queue}/messages")
                     .about("Lists messages without receiving them, the oldest first."));
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
-            .answers(DEPTH)
+            .answers(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the figures and the settings of a queue.")
             .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
             .redis("QSTATS", 2, KeySpec.ONE)
             .at(DESCRIBE_ROUTE)
-            .at(get("/api/v1/queues/{queue}/stats"))
-            .at(get("/queue/{queue}/stats").compatible());
+            .at(Route.get("/api/v1/queues/{queue}/stats"))
+            .at(Route.get("/queue/{queue}/stats").compatible());
     static final CommandSpec LIST = ALL.read("queue.list", "Lists queues by name.")
-            .takes(PAGING)
+            .takes(CommonFields.PAGING)
             .needs(Permission.INSPECT)
             .answers(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
             .redis("QLIST", -1, KeySpec.NONE)
             .at(PAGE_ROUTE)
-            .at(get("/queue/list").compatible());
+            .at(Route.get("/queue/list").compatible());
     static final CommandSpec PURGE = ON_QUEUE.write("queue.purge", "Removes the messages of a queue.")
-            .takes(optional(SCOPE))
-            .answers(SUCCESS, PURGED)
+            .takes(optional(QueueFields.SCOPE))
+            .answers(SUCCESS, DeliveryFields.PURGED)
             .redis("QPURGE", -2, KeySpec.ONE)
-            .at(post("/api/v1/queues/{queue}/purge")
+            .at(Route.post("/api/v1/queues/{queue}/purge")
                     .about("Remove messages: those that wait for delivery, all, or the dead letters."))
             .at(PURGE_DEAD_ROUTE)
-            .at(post("/queue/{queue}/purge").compatible());
+            .at(Route.post("/queue/{queue}/purge").compatible());
     static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
-            .takes(optional(FORCE))
+            .takes(optional(DeliveryFields.FORCE))
             .answers(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
-            .at(delete("/api/v1/queues/{queue}").status(204))
-            .at(delete("/queue/{queue}").compatible());
+            .at(Route.delete("/api/v1/queues/{queue}").status(204))
+            .at(Route.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Stops the delivery of messages.")
-            .answers(SUCCESS, PAUSED)
+            .answers(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
-            .at(post("/api/v1/queues/{queue}/pause"));
+            .at(Route.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Continues the delivery of messages.")
-            .answers(SUCCESS, PAUSED)
+            .answers(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
-            .at(post("/api/v1/queues/{queue}/resume"));
+            .at(Route.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
-            .takes(DEAD_LETTER_FILTER, optional(PREVIEW), PAGING)
-            .answers(DATA, PAGE_METADATA)
+            .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonFields.PAGING)
+            .answers(QueueFields.DATA, CommonFields.PAGE_METADATA)
             .redis("QDEAD", -2, KeySpec.ONE)
-            .at(get("/api/v1/queues/{queue}/dead-letters")
+            .at(Route.get("/api/v1/queues/{queue}/dead-letters")
                     .about("Lists the dead letters of a queue, the oldest first."));
     static final CommandSpec DEADGET = INSPECT.read("queue.deadget", "Returns a dead letter with its history.")
             .takes(MESSAGE_ID, optional(TYPE))
-            .answers(STORED_MESSAGE)
+            .answers(QueueFields.STORED_MESSAGE)
             .redis("QDEADGET", 3, KeySpec.ONE)
-            .at(get("/api/v1/queues/{queue}/dead-letters/{id}")
+            .at(Route.get("/api/v1/queues/{queue}/dead-letters/{id}")
                     .about("Return a dead letter with its payload and history.")
                     .query(optional(TYPE)));
     static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Publishes dead letters again.")
             .counts(RateLimitClass.EXPENSIVE)
-            .takes(optional(IDS), DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
+            .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
             .answers(optional(
                     ITEM_RESULTS,
                     integer("redriven_at_once", "How many were published again before the response."),
-                    REDRIVE_STATE))
+                    DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
-            .at(post("/api/v1/queues/{queue}/dead-letters/redrive")
+            .at(Route.post("/api/v1/queues/{queue}/dead-letters/redrive")
                     .about("Publish dead letters again: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read(
                     "queue.redrivestate", "Returns the progress of publishing dead letters again.")
-            .answers(REDRIVE_STATE)
-            .at(get("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .answers(DeliveryFields.REDRIVE_STATE)
+            .at(Route.get("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops publishing dead letters again.")
             .answers(flag("stopped", "Whether a redrive was running."))
             .retried(RetrySafety.FREELY)
-            .at(delete("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .at(Route.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
             .takes(optional(MESSAGE_ID, IDS))
-            .answers(optional(SUCCESS, RESULTS))
+            .answers(optional(SUCCESS, DeliveryFields.RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
             .countedAs("purge")
             .at(REMOVE_DEAD_ROUTE);

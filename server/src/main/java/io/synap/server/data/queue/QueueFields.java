@@ -1,8 +1,5 @@
 package io.synap.server.data.queue;
 
-import static io.synap.protocol.command.CommonFields.CREATED;
-import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.ERROR;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -18,23 +15,15 @@ import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.server.core.command.DeliveryFields.CONSUMER;
-import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS;
-import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS_MAX;
-import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;
-import static io.synap.server.core.command.DeliveryFields.DELAYED;
-import static io.synap.server.core.command.DeliveryFields.DELIVERY_COUNT;
-import static io.synap.server.core.command.DeliveryFields.INTERNAL;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;
-import static io.synap.server.core.command.DeliveryFields.PURGED;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
-import static io.synap.server.core.command.DeliveryFields.REDELIVERED;
-import static io.synap.server.core.command.DeliveryFields.REDRIVEN;
-import static io.synap.server.core.command.DeliveryFields.REDRIVE_STATE;
 
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.command.DeliveryFields;
 
 /** The fields of the commands on queues. Immutable. */
 final class QueueFields {
@@ -166,7 +155,7 @@ final class QueueFields {
             BACKOFF_MIN_MS,
             BACKOFF_MAX_MS,
             FAIRNESS_EVERY,
-            DEAD_LETTERS_MAX,
+            DeliveryFields.DEAD_LETTERS_MAX,
             DEAD_LETTER_RETENTION_MS,
             PAUSED);
     static final FieldSchema COMPATIBLE_SETTINGS = optional(ACK_DEADLINE_SECS, DEFAULT_MAX_RETRIES, PREFETCH_LIMIT);
@@ -183,10 +172,10 @@ final class QueueFields {
             "ReceivedMessage",
             MESSAGE_ID,
             RECEIPT,
-            optional(STORED_PAYLOAD, PAYLOAD_BASE64, ENCODING),
+            optional(STORED_PAYLOAD, PAYLOAD_BASE64, CommonFields.ENCODING),
             PRIORITY,
-            DELIVERY_COUNT,
-            REDELIVERED,
+            DeliveryFields.DELIVERY_COUNT,
+            DeliveryFields.REDELIVERED,
             RETRY_COUNT,
             MAX_DELIVERIES,
             MAX_RETRIES,
@@ -206,14 +195,14 @@ final class QueueFields {
             optional(
                     string("state", "A waiting message is behind another one with its ordering key.")
                             .oneOf("ready", "delayed", "waiting", "leased", "dead"),
-                    DEATH_REASON,
-                    ERROR,
+                    DeliveryFields.DEATH_REASON,
+                    CommonFields.ERROR,
                     STORED_PAYLOAD,
                     HEADERS,
                     array("history", MESSAGE_HISTORY, "How its last deliveries ended."),
                     PRIORITY,
                     integer("payload_length", "The length of the payload in bytes."),
-                    DELIVERY_COUNT,
+                    DeliveryFields.DELIVERY_COUNT,
                     integer("deliveries_total", "All deliveries, also those before a redrive."),
                     PUBLISHED_MS,
                     EXPIRES_AT_MS,
@@ -222,10 +211,10 @@ final class QueueFields {
                     integer("first_died_ms", "When it became a dead letter for the first time."),
                     integer("last_died_ms", "When it became a dead letter for the last time."),
                     PAYLOAD_BASE64,
-                    ENCODING,
+                    CommonFields.ENCODING,
                     HEADERS_BASE64));
     static final Field SETTINGS = field("settings", QUEUE_SETTINGS, "The settings of the queue.");
-    static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CREATED, SETTINGS);
+    static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CommonFields.CREATED, SETTINGS);
     private static final FieldSchema LISTED_MESSAGE = type(
             "ListedMessage",
             STORED_MESSAGE,
@@ -238,10 +227,10 @@ final class QueueFields {
             DEPTH,
             CONSUMERS,
             READY,
-            DELAYED,
+            DeliveryFields.DELAYED,
             integer("waiting", "How many are behind another message with their ordering key."),
             IN_FLIGHT,
-            DEAD_LETTERS,
+            DeliveryFields.DEAD_LETTERS,
             integer("bytes", "The size of the messages."),
             OLDEST_READY_AGE_MS,
             array("ready_by_priority", INTEGER, "The number of ready messages for each priority from 0 to 9."),
@@ -254,25 +243,25 @@ final class QueueFields {
             counter("leases_expired"),
             counter("expired"),
             counter("dead_lettered"),
-            REDRIVEN,
+            DeliveryFields.REDRIVEN,
             counter("dead_letters_dropped"),
             counter("removed"),
-            PURGED,
-            field("redrive", REDRIVE_STATE, "The progress of redrives."));
+            DeliveryFields.PURGED,
+            field("redrive", DeliveryFields.REDRIVE_STATE, "The progress of redrives."));
     static final FieldSchema QUEUE_SUMMARY = type(
             "QueueSummary",
             NAME,
             DEPTH,
             CONSUMERS,
             READY,
-            DELAYED,
+            DeliveryFields.DELAYED,
             IN_FLIGHT,
-            DEAD_LETTERS,
+            DeliveryFields.DEAD_LETTERS,
             OLDEST_READY_AGE_MS,
             PUBLISHED,
             ACKED,
             PAUSED,
-            optional(INTERNAL));
+            optional(DeliveryFields.INTERNAL));
 
     private QueueFields() {}
 

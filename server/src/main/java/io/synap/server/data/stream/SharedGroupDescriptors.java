@@ -1,11 +1,5 @@
 package io.synap.server.data.stream;
 
-import static io.synap.protocol.command.CommandFlag.BLOCKING;
-import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.CREATED_AT;
-import static io.synap.protocol.command.CommonFields.PAGE_METADATA;
-import static io.synap.protocol.command.CommonFields.PAGING;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
 import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
@@ -17,43 +11,22 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 import static io.synap.protocol.operation.SharedGroupOperation.Config.MILLIS_MAX;
-import static io.synap.server.core.command.DeliveryFields.BACKOFF;
-import static io.synap.server.core.command.DeliveryFields.CONSUMER;
-import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS;
-import static io.synap.server.core.command.DeliveryFields.DEAD_LETTERS_MAX;
 import static io.synap.server.core.command.DeliveryFields.DEAD_LETTER_FILTER;
 import static io.synap.server.core.command.DeliveryFields.DEATH_REASON;
-import static io.synap.server.core.command.DeliveryFields.DELAYED;
-import static io.synap.server.core.command.DeliveryFields.DELIVERY_COUNT;
-import static io.synap.server.core.command.DeliveryFields.DELIVERY_ERROR;
-import static io.synap.server.core.command.DeliveryFields.ITEM_RESULTS;
 import static io.synap.server.core.command.DeliveryFields.NO_ACK;
-import static io.synap.server.core.command.DeliveryFields.PURGED;
 import static io.synap.server.core.command.DeliveryFields.RATE_PER_SECOND;
-import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
-import static io.synap.server.core.command.DeliveryFields.REDELIVERED;
 import static io.synap.server.core.command.DeliveryFields.REDRIVE_LIMIT;
 import static io.synap.server.core.command.DeliveryFields.RELEASE;
 import static io.synap.server.data.stream.StreamDescriptors.FROM;
-import static io.synap.server.data.stream.StreamDescriptors.GENERATION;
-import static io.synap.server.data.stream.StreamDescriptors.LAST_STREAM_ID;
-import static io.synap.server.data.stream.StreamDescriptors.NAME;
-import static io.synap.server.data.stream.StreamDescriptors.OFFSET;
-import static io.synap.server.data.stream.StreamDescriptors.PARTITION_ID;
-import static io.synap.server.data.stream.StreamDescriptors.ROOM;
-import static io.synap.server.data.stream.StreamDescriptors.STORED_EVENT;
-import static io.synap.server.data.stream.StreamDescriptors.STREAM_ID;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
@@ -61,6 +34,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.command.Route;
 import io.synap.server.core.command.DeliveryFields;
 
 /** The commands and fields of the consumer groups of a room. Immutable. */
@@ -140,10 +114,10 @@ public final class SharedGroupDescriptors {
             BACKOFF_MIN_MS,
             BACKOFF_MAX_MS,
             PROTECTS_EVENTS,
-            DEAD_LETTERS_MAX,
+            DeliveryFields.DEAD_LETTERS_MAX,
             PENDING_MAX);
     private static final FieldSchema CONSUMER_INFO =
-            type("Consumer", NAME, PENDING, integer("seen_at", "The time of its last request."));
+            type("Consumer", StreamDescriptors.NAME, PENDING, integer("seen_at", "The time of its last request."));
     private static final FieldSchema GROUP_MEMBER = type(
             "GroupMember",
             MEMBER_ID,
@@ -154,7 +128,7 @@ public final class SharedGroupDescriptors {
     private static final Field MEMBERS = array("members", GROUP_MEMBER, "The members.");
     public static final FieldSchema PARTITION_PROGRESS = type(
             "PartitionProgress",
-            PARTITION_ID,
+            StreamDescriptors.PARTITION_ID,
             optional(string("member_id", "The member that has the partition.").orNull()),
             COMMITTED_OFFSET,
             optional(FIRST_OFFSET, END_OFFSET, PARTITION_LAG));
@@ -163,27 +137,27 @@ public final class SharedGroupDescriptors {
     public static final FieldSchema EXCLUSIVE_GROUP = FieldSchema.of(
             STRATEGY,
             SESSION_TIMEOUT_MS,
-            GENERATION,
+            StreamDescriptors.GENERATION,
             MEMBER_COUNT,
             PARTITION_COUNT,
             COMMITTED_PARTITIONS,
             LAST_REBALANCE_SECS,
-            CREATED_AT,
+            CommonFields.CREATED_AT,
             MEMBERS,
             STATS_PARTITIONS);
     private static final FieldSchema ROOM_GROUP = type(
             "RoomGroup",
             GROUP,
-            ROOM,
+            StreamDescriptors.ROOM,
             TYPE,
             LAG,
             optional(
                     integer("cursor", "The offset of the next event to deliver."),
-                    LAST_STREAM_ID,
+                    StreamDescriptors.LAST_STREAM_ID,
                     PENDING,
                     integer("available", "How many of them can be delivered again now."),
-                    DELAYED,
-                    DEAD_LETTERS,
+                    DeliveryFields.DELAYED,
+                    DeliveryFields.DEAD_LETTERS,
                     array("consumers", CONSUMER_INFO, "The consumers."),
                     map("counts", INTEGER, "How often each thing has happened since the group was created."),
                     field("settings", SHARED_GROUP_SETTINGS, "The settings of a shared group."),
@@ -191,11 +165,11 @@ public final class SharedGroupDescriptors {
                     EXCLUSIVE_GROUP));
     private static final FieldSchema DELIVERY = type(
             "Delivery",
-            RECEIPT,
-            DELIVERY_COUNT,
-            REDELIVERED,
+            DeliveryFields.RECEIPT,
+            DeliveryFields.DELIVERY_COUNT,
+            DeliveryFields.REDELIVERED,
             integer("lease_ends_at", "The end of the lease or the delay.").orNull(),
-            STORED_EVENT);
+            StreamDescriptors.STORED_EVENT);
     private static final FieldSchema DELIVERY_HISTORY = type(
             "DeliveryHistory",
             integer("ended_at", "When the delivery ended."),
@@ -203,12 +177,12 @@ public final class SharedGroupDescriptors {
             DELIVERED_TO);
     private static final Field HISTORY = array("history", DELIVERY_HISTORY, "How its last deliveries ended.");
     private static final FieldSchema LAST_DELIVERY = FieldSchema.of(
-            OFFSET,
-            STREAM_ID,
-            RECEIPT,
+            StreamDescriptors.OFFSET,
+            StreamDescriptors.STREAM_ID,
+            DeliveryFields.RECEIPT,
             STATE,
             DELIVERED_TO,
-            DELIVERY_COUNT,
+            DeliveryFields.DELIVERY_COUNT,
             integer("handed_out_at", "The time of the last delivery."));
     private static final FieldSchema PENDING_EVENT = type(
             "PendingEvent",
@@ -219,111 +193,111 @@ public final class SharedGroupDescriptors {
     private static final Field PENDING_EVENTS = array("data", PENDING_EVENT, "The events.");
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
-    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
+    private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, StreamDescriptors.ROOM);
     private static final CommandGroup ON_GROUP = ON_ROOM.of(ResourceKind.GROUP, GROUP);
     private static final CommandGroup SETTLING = ON_GROUP.each(command ->
-            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(ITEM_RESULTS));
+            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(DeliveryFields.ITEM_RESULTS));
 
     public static final CommandSpec XGROUP = ALL.other(
                     Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
             .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
             .countedAs("group");
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
-            .takes(PAGING)
+            .takes(CommonFields.PAGING)
             .answers(pageOf(ROOM_GROUP, "The groups."))
             .countedAs("group")
-            .at(get("/api/v1/streams/{room}/groups"));
+            .at(Route.get("/api/v1/streams/{room}/groups"));
     public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
                     "stream.group", "Returns the settings, the position and the figures of a group.")
             .answers(ROOM_GROUP)
-            .at(get("/api/v1/streams/{room}/groups/{group}"));
+            .at(Route.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "stream.group_create", "Creates a group, or changes its settings.")
             .takes(optional(TYPE, FROM, SHARED_GROUP_SETTINGS, STRATEGY, SESSION_TIMEOUT_SECS, SESSION_TIMEOUT_MS))
             .answers(ROOM_GROUP)
             .retried(RetrySafety.FREELY)
             .countedAs("group")
-            .at(put("/api/v1/streams/{room}/groups/{group}"));
+            .at(Route.put("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
-            .answers(SUCCESS)
+            .answers(CommonFields.SUCCESS)
             .countedAs("group")
-            .at(delete("/api/v1/streams/{room}/groups/{group}").status(204));
+            .at(Route.delete("/api/v1/streams/{room}/groups/{group}").status(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
                     "stream.receive", "Delivers events of a group to a consumer, and can wait for them.")
             .needs(Permission.READ)
             .takes(
-                    CONSUMER,
+                    DeliveryFields.CONSUMER,
                     optional(integer("limit", "The most events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
             .answers(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(post("/api/v1/streams/{room}/groups/{group}/receive"));
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/receive"));
     public static final CommandSpec XREADGROUP = ALL.write(
                     "stream.xreadgroup", "Delivers events of a group to a consumer, and can wait for them.")
             .needs(Permission.READ)
-            .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, BLOCKING)
+            .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, CommandFlag.BLOCKING)
             .countedAs("receive")
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS);
     public static final CommandSpec ACK = SETTLING.write("stream.ack", "Acknowledges deliveries of a group.")
             .takes(RECEIPTS)
-            .redis("XACK", -4, KeySpec.ONE, FAST)
-            .at(post("/api/v1/streams/{room}/groups/{group}/ack"));
+            .redis("XACK", -4, KeySpec.ONE, CommandFlag.FAST)
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/ack"));
     public static final CommandSpec NACK = SETTLING.write(
                     "stream.nack", "Returns events to the group, at once or after a delay.")
-            .takes(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR))
-            .at(post("/api/v1/streams/{room}/groups/{group}/nack"));
+            .takes(RECEIPTS, optional(DELAY_MS, DeliveryFields.BACKOFF, RELEASE, DeliveryFields.DELIVERY_ERROR))
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/nack"));
     public static final CommandSpec REJECT = SETTLING.write("stream.reject", "Turns deliveries into dead letters.")
-            .takes(RECEIPTS, optional(DELIVERY_ERROR))
-            .at(post("/api/v1/streams/{room}/groups/{group}/reject"));
+            .takes(RECEIPTS, optional(DeliveryFields.DELIVERY_ERROR))
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/reject"));
     public static final CommandSpec EXTEND = SETTLING.write("stream.extend", "Extends the leases of deliveries.")
             .takes(RECEIPTS, EXTEND_LEASE_MS)
-            .at(post("/api/v1/streams/{room}/groups/{group}/extend"));
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/extend"));
     public static final CommandSpec PENDING_COMMAND = ON_GROUP.read(
                     "stream.pending", "Lists the deliveries that are not acknowledged.")
-            .takes(optional(CONSUMER), PAGING)
-            .answers(PENDING_EVENTS, PAGE_METADATA)
+            .takes(optional(DeliveryFields.CONSUMER), CommonFields.PAGING)
+            .answers(PENDING_EVENTS, CommonFields.PAGE_METADATA)
             .redis("XPENDING", -3, KeySpec.ONE)
-            .at(get("/api/v1/streams/{room}/groups/{group}/pending"));
+            .at(Route.get("/api/v1/streams/{room}/groups/{group}/pending"));
     public static final CommandSpec XCLAIM = ON_GROUP.write(
                     "stream.xclaim", "Transfers pending deliveries to another consumer.")
             .needs(Permission.READ)
-            .redisOnly("XCLAIM", -6, KeySpec.ONE, FAST)
+            .redisOnly("XCLAIM", -6, KeySpec.ONE, CommandFlag.FAST)
             .countedAs("claim")
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec XAUTOCLAIM = ON_GROUP.write(
                     "stream.xautoclaim", "Transfers deliveries that have been pending for long to another consumer.")
             .needs(Permission.READ)
-            .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, FAST)
+            .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, CommandFlag.FAST)
             .countedAs("claim")
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec DEAD = ON_GROUP.read("stream.dead", "Lists the dead letters of a group.")
-            .takes(PAGING)
-            .answers(PENDING_EVENTS, PAGE_METADATA)
-            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
+            .takes(CommonFields.PAGING)
+            .answers(PENDING_EVENTS, CommonFields.PAGE_METADATA)
+            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
     public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
-            .takes(OFFSET)
+            .takes(StreamDescriptors.OFFSET)
             .answers(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
-            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
+            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Delivers dead letters again.")
             .counts(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
-            .answers(optional(ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
-            .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .answers(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
                     "stream.redrive_state", "Returns the progress of delivering dead letters again.")
             .answers(DeliveryFields.REDRIVE_STATE)
             .countedAs("redrive")
-            .at(get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STOP = ON_GROUP.write(
                     "stream.redrive_stop", "Stops delivering dead letters again.")
-            .answers(SUCCESS)
+            .answers(CommonFields.SUCCESS)
             .retried(RetrySafety.FREELY)
             .countedAs("redrive")
-            .at(delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
+            .at(Route.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
                     .status(204));
     public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
-            .answers(PURGED)
-            .at(post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
+            .answers(DeliveryFields.PURGED)
+            .at(Route.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
 
     private SharedGroupDescriptors() {}
 }

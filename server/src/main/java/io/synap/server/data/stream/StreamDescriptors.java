@@ -1,18 +1,6 @@
 package io.synap.server.data.stream;
 
-import static io.synap.protocol.command.CommandFlag.BLOCKING;
 import static io.synap.protocol.command.CommandFlag.DENYOOM;
-import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.COUNT;
-import static io.synap.protocol.command.CommonFields.CREATED;
-import static io.synap.protocol.command.CommonFields.CREATED_AT;
-import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.LIMIT;
-import static io.synap.protocol.command.CommonFields.PAGE_LIMIT;
-import static io.synap.protocol.command.CommonFields.PAGING;
-import static io.synap.protocol.command.CommonFields.PREFIX;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
-import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
@@ -25,12 +13,6 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
-import static io.synap.server.core.command.DeliveryFields.FORCE;
-import static io.synap.server.core.command.DeliveryFields.INTERNAL;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL_NAMES;
 
 import io.synap.protocol.command.CommandFamily;
@@ -38,6 +20,7 @@ import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
@@ -45,6 +28,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
+import io.synap.server.core.command.DeliveryFields;
 
 /** The commands and fields of rooms and their events. Immutable. */
 public final class StreamDescriptors {
@@ -151,7 +135,7 @@ public final class StreamDescriptors {
                     string("name_base64", "The field as base64, if it is not UTF-8."),
                     any("value", "Its value."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
-                    ENCODING));
+                    CommonFields.ENCODING));
     public static final FieldSchema STORED_EVENT = type(
             "Event",
             APPENDED_EVENT,
@@ -168,7 +152,7 @@ public final class StreamDescriptors {
     private static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
     private static final FieldSchema EVENT_PAGE = type(
             "EventPage",
-            PAGE_LIMIT,
+            CommonFields.PAGE_LIMIT,
             optional(
                     integer("next_offset", "Where the next page starts; null at the end of a reverse listing.")
                             .orNull(),
@@ -186,20 +170,21 @@ public final class StreamDescriptors {
             LAST_STREAM_ID,
             integer("bytes", "The size of the events."),
             integer("entries_added", "The number of events that were ever appended."),
-            CREATED_AT,
+            CommonFields.CREATED_AT,
             integer("oldest_event_at", "The time of the oldest event.").orNull(),
             RETENTION,
             COMPACTION,
-            optional(INTERNAL));
+            optional(DeliveryFields.INTERNAL));
 
     // These routes have handlers of their own.
-    public static final Route PUBLISH_ROUTE = post("/api/v1/streams/{room}/events")
+    public static final Route PUBLISH_ROUTE = Route.post("/api/v1/streams/{room}/events")
             .status(201)
             .about("Appends an event, or several in one step.")
             .reads(NEW_EVENT, optional(EVENTS))
             .answers(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 
-    public static final Route CONFIGURE_ROUTE = put("/api/v1/streams/{room}").answers(ROOM_INFO);
+    public static final Route CONFIGURE_ROUTE =
+            Route.put("/api/v1/streams/{room}").answers(ROOM_INFO);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
@@ -208,9 +193,9 @@ public final class StreamDescriptors {
             .takes(NEW_EVENT)
             .answers(APPENDED_EVENT, ROOM)
             .retried(RetrySafety.IN_SESSION)
-            .redis("XADD", -5, KeySpec.ONE, DENYOOM, FAST)
+            .redis("XADD", -5, KeySpec.ONE, DENYOOM, CommandFlag.FAST)
             .at(PUBLISH_ROUTE)
-            .at(post("/stream/{room}/publish").compatible());
+            .at(Route.post("/stream/{room}/publish").compatible());
     public static final CommandSpec MPUBLISH = ON_ROOM.write(
                     "stream.mpublish", "Appends several events to a room in one step.")
             .takes(EVENTS)
@@ -219,39 +204,39 @@ public final class StreamDescriptors {
             .retried(RetrySafety.IN_SESSION);
     public static final CommandSpec XDEL = ON_ROOM.write("stream.xdel", "Removes events.")
             .takes(OFFSET)
-            .answers(SUCCESS)
-            .redis("XDEL", -3, KeySpec.ONE, FAST)
+            .answers(CommonFields.SUCCESS)
+            .redis("XDEL", -3, KeySpec.ONE, CommandFlag.FAST)
             .countedAs("remove")
-            .at(delete("/api/v1/streams/{room}/events/{offset}").status(204));
+            .at(Route.delete("/api/v1/streams/{room}/events/{offset}").status(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
                     KEPT_COUNT, KEPT_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
             .answers(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .countedAs("trim")
-            .at(post("/api/v1/streams/{room}/trim"));
+            .at(Route.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.read(
                     "stream.consume", "Returns the events of a room from an offset on, and can wait for them.")
-            .takes(optional(FROM_OFFSET, LIMIT, WAIT_MS))
+            .takes(optional(FROM_OFFSET, CommonFields.LIMIT, CommonFields.WAIT_MS))
             .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
             .redis("SREAD", -4, KeySpec.ONE)
             .pathVariables(SUBSCRIBER)
             .with(CommandTrait.WAITS)
-            .at(get("/stream/{room}/consume/{subscriber}").compatible());
+            .at(Route.get("/stream/{room}/consume/{subscriber}").compatible());
     public static final CommandSpec READ = ON_ROOM.read(
                     "stream.read", "Returns a page of a room's events, and can wait for them.")
-            .takes(optional(FROM, LIMIT, WAIT_MS, REVERSE, CORRELATION_ID, EVENT_CURSOR))
+            .takes(optional(FROM, CommonFields.LIMIT, CommonFields.WAIT_MS, REVERSE, CORRELATION_ID, EVENT_CURSOR))
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("consume")
             .with(CommandTrait.WAITS)
-            .at(get("/api/v1/streams/{room}/events"));
+            .at(Route.get("/api/v1/streams/{room}/events"));
     public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
             .takes(OFFSET)
             .answers(STORED_EVENT)
             .countedAs("consume")
-            .at(get("/api/v1/streams/{room}/events/{offset}"));
+            .at(Route.get("/api/v1/streams/{room}/events/{offset}"));
     public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
-            .redisOnly("XLEN", 2, KeySpec.ONE, FAST)
+            .redisOnly("XLEN", 2, KeySpec.ONE, CommandFlag.FAST)
             .countedAs("length");
     public static final CommandSpec XRANGE = ON_ROOM.read("stream.xrange", "Returns the events between two ids.")
             .redisOnly("XRANGE", -4, KeySpec.ONE)
@@ -262,7 +247,7 @@ public final class StreamDescriptors {
             .countedAs("consume");
     public static final CommandSpec XREAD = ALL.read(
                     "stream.xread", "Returns the events after an id, and can wait for them.")
-            .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, BLOCKING)
+            .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, CommandFlag.BLOCKING)
             .countedAs("consume")
             .with(CommandTrait.WAITS);
     public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.");
@@ -271,43 +256,43 @@ public final class StreamDescriptors {
             .countedAs("subscribe");
     public static final CommandSpec CORRELATED = ALL.read(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
-            .takes(CORRELATION_ID, PAGING)
+            .takes(CORRELATION_ID, CommonFields.PAGING)
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
-            .at(get("/api/v1/events"));
+            .at(Route.get("/api/v1/events"));
     public static final CommandSpec DESCENDANTS = ALL.read(
                     "stream.descendants", "Returns the events that an event has caused.")
-            .takes(ID, PAGING)
+            .takes(ID, CommonFields.PAGING)
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
-            .at(get("/api/v1/events/{id}/descendants"));
+            .at(Route.get("/api/v1/events/{id}/descendants"));
     public static final CommandSpec CREATE_COMMAND = ON_ROOM.configure("stream.create", "Creates a room.")
             .takes(optional(RETENTION, COMPACTION))
-            .answers(SUCCESS, ROOM, CREATED)
+            .answers(CommonFields.SUCCESS, ROOM, CommonFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
-            .at(post("/stream/{room}").compatible());
+            .at(Route.post("/stream/{room}").compatible());
     public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
                     "stream.get_or_create", "Creates a room, or changes its settings.")
             .variantOf(CREATE_COMMAND)
             .retried(RetrySafety.FREELY)
             .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
             .at(CONFIGURE_ROUTE)
-            .at(put("/stream/{room}").compatible());
+            .at(Route.put("/stream/{room}").compatible());
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
-            .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, FAST);
+            .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, CommandFlag.FAST);
     public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")
-            .answers(array("rooms", STRING, "The names of the rooms."), optional(INTERNAL_NAMES), COUNT)
-            .at(get("/stream/list").compatible());
+            .answers(array("rooms", STRING, "The names of the rooms."), optional(INTERNAL_NAMES), CommonFields.COUNT)
+            .at(Route.get("/stream/list").compatible());
     public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their figures.")
-            .takes(optional(PREFIX), PAGING)
+            .takes(optional(CommonFields.PREFIX), CommonFields.PAGING)
             .answers(pageOf(ROOM_INFO, "The rooms."))
             .countedAs("list")
-            .at(get("/api/v1/streams"));
+            .at(Route.get("/api/v1/streams"));
     public static final CommandSpec INFO = ON_ROOM.read(
                     "stream.info", "Returns the settings and the figures of a room.")
             .answers(ROOM_INFO)
             .countedAs("stats")
-            .at(get("/api/v1/streams/{room}"));
+            .at(Route.get("/api/v1/streams/{room}"));
     public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns figures about a room.")
             .answers(
                     NAME,
@@ -318,18 +303,18 @@ public final class StreamDescriptors {
                     integer("total_published", "The number of events that were ever appended."),
                     integer("total_consumed", "A figure of the published protocol."),
                     integer("dropped", "A figure of the published protocol."),
-                    CREATED_AT,
+                    CommonFields.CREATED_AT,
                     GENERATION)
-            .at(get("/stream/{room}/stats").compatible());
+            .at(Route.get("/stream/{room}/stats").compatible());
     public static final CommandSpec XINFO = ALL.other(
                     Permission.READ, "stream.xinfo", "Describes rooms, groups and consumers.")
             .redisOnly("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
             .countedAs("stats");
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
-            .takes(optional(FORCE))
-            .answers(SUCCESS, DELETED)
-            .at(delete("/api/v1/streams/{room}").status(204))
-            .at(delete("/stream/{room}").compatible());
+            .takes(optional(DeliveryFields.FORCE))
+            .answers(CommonFields.SUCCESS, DELETED)
+            .at(Route.delete("/api/v1/streams/{room}").status(204))
+            .at(Route.delete("/stream/{room}").compatible());
 
     private StreamDescriptors() {}
 }

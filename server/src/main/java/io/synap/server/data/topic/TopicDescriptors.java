@@ -1,13 +1,7 @@
 package io.synap.server.data.topic;
 
-import static io.synap.protocol.command.CommonFields.COUNT;
 import static io.synap.protocol.command.CommonFields.CREATED_AT;
-import static io.synap.protocol.command.CommonFields.CURSOR;
-import static io.synap.protocol.command.CommonFields.LIMIT;
-import static io.synap.protocol.command.CommonFields.NEXT_CURSOR;
-import static io.synap.protocol.command.CommonFields.PAGING;
 import static io.synap.protocol.command.CommonFields.SUCCESS;
-import static io.synap.protocol.command.CommonFields.WAIT_MS;
 import static io.synap.protocol.command.CommonFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
@@ -24,40 +18,28 @@ import static io.synap.protocol.command.Route.post;
 import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.END_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.FIRST_OFFSET;
-import static io.synap.server.data.stream.SharedGroupDescriptors.LAG;
 import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_COUNT;
-import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_EPOCH;
 import static io.synap.server.data.stream.SharedGroupDescriptors.MEMBER_ID;
-import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITIONS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_COUNT;
 import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_LAG;
 import static io.synap.server.data.stream.SharedGroupDescriptors.PARTITION_PROGRESS;
-import static io.synap.server.data.stream.SharedGroupDescriptors.REVOKED;
 import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_MS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.SESSION_TIMEOUT_SECS;
 import static io.synap.server.data.stream.SharedGroupDescriptors.STRATEGY;
 import static io.synap.server.data.stream.StreamDescriptors.COMPACTION;
-import static io.synap.server.data.stream.StreamDescriptors.DELETED;
-import static io.synap.server.data.stream.StreamDescriptors.EVENT_TYPE;
-import static io.synap.server.data.stream.StreamDescriptors.FROM_OFFSET;
 import static io.synap.server.data.stream.StreamDescriptors.GENERATION;
-import static io.synap.server.data.stream.StreamDescriptors.MAX_OFFSET;
-import static io.synap.server.data.stream.StreamDescriptors.MESSAGE_COUNT;
-import static io.synap.server.data.stream.StreamDescriptors.MIN_OFFSET;
-import static io.synap.server.data.stream.StreamDescriptors.NEW_EVENT;
 import static io.synap.server.data.stream.StreamDescriptors.NEW_TOPIC_EVENT;
 import static io.synap.server.data.stream.StreamDescriptors.NEXT_OFFSET;
-import static io.synap.server.data.stream.StreamDescriptors.OFFSET;
 import static io.synap.server.data.stream.StreamDescriptors.PARTITION_ID;
 import static io.synap.server.data.stream.StreamDescriptors.RETENTION;
 import static io.synap.server.data.stream.StreamDescriptors.ROOM;
-import static io.synap.server.data.stream.StreamDescriptors.STORED_EVENT;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
@@ -65,6 +47,7 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.command.Route;
 import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDescriptors;
 
 /** The commands and fields of topics and exclusive consumer groups. Immutable. */
 public final class TopicDescriptors {
@@ -78,18 +61,18 @@ public final class TopicDescriptors {
     public static final Field RETENTION_POLICY =
             map("retention_policy", ANY, "The retention in the form of the published protocol.");
     private static final Field GROUP_ID = string("group_id", "The name of the group.");
-    private static final Field COMMIT_OFFSET = OFFSET.about("The offset of the next event to read.");
+    private static final Field COMMIT_OFFSET = StreamDescriptors.OFFSET.about("The offset of the next event to read.");
     public static final Field TO =
             string("to", "Set all offsets to the start or to the end.").oneOf("earliest", "latest");
 
     // Objects, and groups of fields.
-    private static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, OFFSET);
+    private static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, StreamDescriptors.OFFSET);
     private static final FieldSchema SESSION_TIMEOUT = optional(SESSION_TIMEOUT_MS, SESSION_TIMEOUT_SECS);
     public static final Field COMMIT_OFFSETS =
             array("offsets", PARTITION_OFFSET, "Several offsets, in place of partition_id and offset.");
     private static final FieldSchema TOPIC_EVENT = type(
             "TopicEvent",
-            STORED_EVENT,
+            StreamDescriptors.STORED_EVENT,
             string("event_type", "The type of the event.").orNull(),
             TOPIC,
             PARTITION_ID);
@@ -99,10 +82,10 @@ public final class TopicDescriptors {
             PARTITION_ID,
             TOPIC,
             ROOM,
-            MESSAGE_COUNT,
+            StreamDescriptors.MESSAGE_COUNT,
             integer("total_bytes", "The size of the events."),
-            MIN_OFFSET,
-            MAX_OFFSET,
+            StreamDescriptors.MIN_OFFSET,
+            StreamDescriptors.MAX_OFFSET,
             NEXT_OFFSET);
     private static final FieldSchema ASSIGNMENT = type(
             "Assignment",
@@ -111,8 +94,8 @@ public final class TopicDescriptors {
             optional(TOPIC, ROOM),
             GENERATION,
             SESSION_TIMEOUT_MS,
-            PARTITIONS,
-            optional(MEMBER_EPOCH, REVOKED));
+            SharedGroupDescriptors.PARTITIONS,
+            optional(SharedGroupDescriptors.MEMBER_EPOCH, SharedGroupDescriptors.REVOKED));
     private static final Field COMMITTED_OFFSETS = array("offsets", PARTITION_PROGRESS, "The offsets.");
     private static final FieldSchema GROUP_SUMMARY =
             type("GroupSummary", GROUP_ID, optional(TOPIC, ROOM), STRATEGY, GENERATION, MEMBER_COUNT, PARTITION_COUNT);
@@ -125,12 +108,12 @@ public final class TopicDescriptors {
 
     public static final Route TOPICS_ROUTE = get("/api/v1/topics")
             .about("Lists topics with their number of partitions.")
-            .query(PAGING)
+            .query(CommonFields.PAGING)
             .answers(pageOf(TOPIC_SUMMARY, "The topics."));
 
     public static final Route GROUPS_ROUTE = get("/api/v1/consumer-groups")
             .about("Lists exclusive groups with their figures.")
-            .query(PAGING)
+            .query(CommonFields.PAGING)
             .answers(pageOf(GROUP_SUMMARY, "The groups."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.TOPIC);
@@ -154,8 +137,8 @@ public final class TopicDescriptors {
     public static final CommandSpec TOPIC_PUBLISH = ON_TOPIC.write(
                     "topic.publish", "Appends an event, or several in one step, to a topic.")
             .takes(
-                    optional(EVENT_TYPE),
-                    NEW_EVENT,
+                    optional(StreamDescriptors.EVENT_TYPE),
+                    StreamDescriptors.NEW_EVENT,
                     optional(
                             PARTITION_ID,
                             array("events", NEW_TOPIC_EVENT, "Several events, in place of the other fields.")))
@@ -164,8 +147,8 @@ public final class TopicDescriptors {
             .at(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
                     "topic.consume", "Returns the events of a partition, and can wait for them.")
-            .takes(PARTITION_ID, optional(FROM_OFFSET, LIMIT, WAIT_MS))
-            .answers(TOPIC, PARTITION_ID, array("events", TOPIC_EVENT, "The events."), NEXT_OFFSET, COUNT)
+            .takes(PARTITION_ID, optional(StreamDescriptors.FROM_OFFSET, CommonFields.LIMIT, CommonFields.WAIT_MS))
+            .answers(TOPIC, PARTITION_ID, array("events", TOPIC_EVENT, "The events."), NEXT_OFFSET, CommonFields.COUNT)
             .with(CommandTrait.WAITS)
             .at(CONSUME_ROUTE)
             .at(post("/topics/{topic}/partitions/{partition}/consume").compatible());
@@ -180,13 +163,13 @@ public final class TopicDescriptors {
             .at(get("/api/v1/topics/{topic}"))
             .at(get("/topics/{topic}/stats").compatible());
     public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
-            .takes(optional(CURSOR))
-            .answers(array("topics", STRING, "The names of the topics."), COUNT, NEXT_CURSOR)
+            .takes(optional(CommonFields.CURSOR))
+            .answers(array("topics", STRING, "The names of the topics."), CommonFields.COUNT, CommonFields.NEXT_CURSOR)
             .at(TOPICS_ROUTE)
             .at(get("/topics").compatible());
     public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
                     "topic.delete", "Removes a topic with its events and its groups.")
-            .answers(SUCCESS, DELETED)
+            .answers(SUCCESS, StreamDescriptors.DELETED)
             .at(delete("/api/v1/topics/{topic}").status(204))
             .at(delete("/topics/{topic}").compatible());
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
@@ -263,17 +246,17 @@ public final class TopicDescriptors {
                     optional(TOPIC, ROOM),
                     string("state", "Empty without members, else Stable."),
                     SharedGroupDescriptors.EXCLUSIVE_GROUP,
-                    LAG)
+                    SharedGroupDescriptors.LAG)
             .at(get("/api/v1/consumer-groups/{group}"))
             .at(get("/consumer-groups/{group}/stats").compatible());
     public static final CommandSpec GROUP_LIST = GROUPS.read("group.list", "Lists groups.")
-            .takes(optional(CURSOR))
-            .answers(array("groups", STRING, "The names of the groups."), COUNT, NEXT_CURSOR)
+            .takes(optional(CommonFields.CURSOR))
+            .answers(array("groups", STRING, "The names of the groups."), CommonFields.COUNT, CommonFields.NEXT_CURSOR)
             .at(GROUPS_ROUTE)
             .at(get("/consumer-groups").compatible());
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(
                     "group.delete", "Removes a group with its offsets.")
-            .answers(SUCCESS, DELETED)
+            .answers(SUCCESS, StreamDescriptors.DELETED)
             .at(delete("/api/v1/consumer-groups/{group}").status(204));
 
     private TopicDescriptors() {}

@@ -6,10 +6,6 @@ import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.number;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
@@ -18,11 +14,13 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.protocol.command.Route;
 import io.synap.protocol.table.FieldType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
@@ -35,11 +33,11 @@ import java.util.stream.Stream;
 
 /** The named commands of collections and scripts. Most derive from {@link RespCommandMappings} and their Redis commands. Immutable. */
 public final class CollectionDescriptors {
-    static final Field ARGS = array("args", ANY, "The name of a Redis command, and its arguments.");
+    static final Field ARGS = array("args", JsonType.ANY, "The name of a Redis command, and its arguments.");
 
     private static final FieldSchema USAGE = FieldSchema.of(
             integer("memory_bytes", "The memory of these keys."),
-            map("operations", INTEGER, "How often each command was called by name or route since the start."));
+            map("operations", JsonType.INTEGER, "How often each command was called by name or route since the start."));
 
     private static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
     static final CommandSpec REDIS_CALL = general("redis.call", "Executes a command of the Redis protocol.")
@@ -140,14 +138,14 @@ public final class CollectionDescriptors {
         return ALL.in(CommandFamily.SCRIPT)
                 .other(Permission.WRITE, "script." + verb, summary)
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(post("/script/" + verb).compatible());
+                .at(Route.post("/script/" + verb).compatible());
     }
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things) {
         return ALL.in(family)
                 .read(prefix + ".stats", "Returns figures about all " + things + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(get("/" + prefix + "/stats").compatible());
+                .at(Route.get("/" + prefix + "/stats").compatible());
     }
 
     private static Field keys(String name) {
