@@ -35,7 +35,7 @@ public final class AssistantCommands {
         void send(String type, JsonNode data) throws IOException;
     }
 
-    /** @param mode one of {@link #AI.choices()} */
+    /** @param mode one of the choices of {@link AssistantDescriptors#AI} */
     private record ParsedRequest(AssistantQuery query, String mode, AiGateway.Options options) {}
 
     private static final int ANSWER_TOKENS = 2048;

@@ -80,7 +80,7 @@ public final class FindingDescriptors {
     public static final Field APPLY_SKEW = flag("apply_skew", "Correct all times by the estimated skews.");
     public static final Field SKEW_MAX_MS = integer(
                     "skew_max_ms", "The largest skew that is sought without shared ids; 600,000 by default.")
-            .range(1000, Duration.ofHours(48));
+            .range(1000, Duration.ofDays(2));
     public static final Field ID_ATTRIBUTE =
             string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
     public static final Field BUCKETS =

@@ -53,7 +53,7 @@ public final class ServerDescriptors {
     public static final Field DURATION_MS = integer(
                     "duration_ms",
                     "How long to record, at most 300,000; 30,000 by default. The answer comes afterwards.")
-            .range(Profiler.DURATION_MILLIS_MIN, Profiler.DURATION_MILLIS_MAX);
+            .atLeast(Profiler.DURATION_MILLIS_MIN);
     public static final Field EVENT = string(
                     "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
             .oneOf("cpu", "java", "alloc");

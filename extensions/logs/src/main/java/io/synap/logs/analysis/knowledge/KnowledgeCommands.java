@@ -179,6 +179,6 @@ public final class KnowledgeCommands {
     private ExtensionReply suggest(ExtensionRequest request) {
         return ExtensionReply.of(
                 knowledge.find(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
-                        request.integer(KNOWLEDGE_LIMIT, 5, 1, KnowledgeSuggester.LIMIT_MAX)));
+                        request.integer(KNOWLEDGE_LIMIT, 5)));
     }
 }
