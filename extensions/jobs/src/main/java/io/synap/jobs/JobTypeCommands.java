@@ -36,6 +36,7 @@ import java.util.Set;
 final class JobTypeCommands {
     static final Duration TIMEOUT_MAX = Duration.ofMillis(JobTypeDescriptors.TIMEOUT_MS.max());
 
+    private static final int CONCURRENCY_MAX = 16;
     private static final int TYPES_MAX = 200;
     /** They are parts of routes. */
     private static final Set<String> RESERVED = Set.of("runs", "schedules", "times");
@@ -116,7 +117,7 @@ final class JobTypeCommands {
                 (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
                 request.integer(BACKOFF_MS, before.backoffMs()),
                 request.integer(TIMEOUT_MS, before.timeoutMs()),
-                (int) request.integer(CONCURRENCY, before.concurrency()),
+                (int) request.integer(CONCURRENCY, before.concurrency(), 1, CONCURRENCY_MAX),
                 before.createdMs());
         if (isWebhook) {
             var _ = WebhookSignature.key(type.secret());

@@ -53,11 +53,9 @@ public final class AlertRuleDescriptors {
             "metric",
             "For requests: error_rate, p50, p95, p99 or count. For performance: all, cpu, event_loop, memory, data,"
                     + " disk, error_rate, regression or custom.NAME.");
-    public static final Field MIN_COUNT = integer(
-                    "min_count", "For requests: a group with fewer requests in the window does not fire.")
-            .range(0, Integer.MAX_VALUE);
-    public static final Field DELAY_MS =
-            integer("delay_ms", "For query: how long it waits for late lines.").range(0, Duration.ofHours(1));
+    public static final Field MIN_COUNT =
+            integer("min_count", "For requests: a group with fewer requests in the window does not fire.");
+    public static final Field DELAY_MS = integer("delay_ms", "For query: how long it waits for late lines.");
     public static final Field INTERVAL_MS =
             integer("interval_ms", "The time between two evaluations.").range(1000, 3_600_000);
     public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.")

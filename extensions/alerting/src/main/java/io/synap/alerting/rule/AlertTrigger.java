@@ -103,11 +103,11 @@ record AlertTrigger(
                 AnomalySensitivity.of(request.text(SENSITIVITY, sensitivity)).text(),
                 request.text(QUERY, query),
                 request.choice(OPERATOR, operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
-                request.integer(DELAY_MS, delayMs),
+                request.integer(DELAY_MS, delayMs, 0, HOUR_MILLIS),
                 type == AlertRuleType.REQUESTS
                         ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
                         : request.line(METRIC, metric),
-                request.integer(MIN_COUNT, minCount));
+                request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
         next.check();
         return next;
     }

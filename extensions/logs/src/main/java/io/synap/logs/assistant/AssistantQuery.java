@@ -25,6 +25,7 @@ record AssistantQuery(
         String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
 
     private static final int BUDGET = 4000;
+    private static final int BUDGET_MAX = 32_000;
     private static final int TEXT_CHARS_MAX = 16_000;
     private static final int MESSAGES_MAX = 100;
     private static final int CHAT_CHARS_MAX = 200_000;
@@ -71,7 +72,7 @@ record AssistantQuery(
     private static AssistantQuery of(ExtensionRequest request, String text, List<AiGateway.Message> messages) {
         return new AssistantQuery(
                 request.project(), request.text(ANALYSIS, ""), request.text(PATTERN_ID, ""), text, messages, (int)
-                        request.integer(AssistantDescriptors.BUDGET, BUDGET));
+                        request.integer(AssistantDescriptors.BUDGET, BUDGET, 0, BUDGET_MAX));
     }
 
     private static String checked(String what, String text) {

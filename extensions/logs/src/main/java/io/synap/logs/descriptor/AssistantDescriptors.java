@@ -28,9 +28,8 @@ public final class AssistantDescriptors {
     public static final Field AI = string(
                     "ai", "With auto, the rules answer if no model does; with required, that is an error.")
             .oneOf("auto", "required", "off");
-    public static final Field BUDGET = integer(
-                    "budget", "The most tokens of the prompt, up to 32,000; 4,000 by default.")
-            .range(0, 32_000);
+    public static final Field BUDGET =
+            integer("budget", "The most tokens of the prompt, up to 32,000; 4,000 by default.");
     public static final Field ANSWER_TOKENS = integer(
                     "answer_tokens", "The most tokens of a model's answer; 2,048 by default.")
             .range(1, 8192);

@@ -35,7 +35,6 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.Route;
-import java.time.Duration;
 
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
@@ -50,13 +49,11 @@ public final class LogSearchDescriptors {
             .oneOf("text", "meaning", "both");
     public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
             .range(1, 16);
-    public static final Field LAST_MS = integer(
-                    "last_ms", "Only entries of so many past milliseconds, in place of from.")
-            .range(1, Duration.ofDays(36_500));
+    public static final Field LAST_MS =
+            integer("last_ms", "Only entries of so many past milliseconds, in place of from.");
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
-    public static final Field STEP_MS = integer(
-                    "step_ms", "The width of a step; by default one that gives at most 100 steps.")
-            .range(1, Duration.ofDays(36_500));
+    public static final Field STEP_MS =
+            integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
     public static final Field BY = string("by", "The field by whose values the records are grouped; level by default.");
     public static final Field GROUPS = integer("groups", "How many values have counts of their own; 10 by default.")
             .range(1, 50);

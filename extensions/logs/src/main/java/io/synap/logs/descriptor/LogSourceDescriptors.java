@@ -19,7 +19,6 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Route;
 import java.net.URL;
-import java.time.Duration;
 
 /** The commands and fields of log sources. Immutable. */
 public final class LogSourceDescriptors {
@@ -27,16 +26,14 @@ public final class LogSourceDescriptors {
             "type",
             "The kind of the source: push, syslog, gelf, file, command or http. All but push need a setting that"
                     + " allows them.");
-    public static final Field PORT =
-            integer("port", "For syslog and gelf: the port.").range(1, 65_535);
+    public static final Field PORT = integer("port", "For syslog and gelf: the port.");
     public static final Field PROTOCOL = string("protocol", "For syslog and gelf: tcp, udp or both.");
     public static final Field PATH = string("path", "For file: the file to follow.");
     public static final Field FROM = string("from", "For file: beginning or end.");
     public static final Field COMMAND = string("command", "For command: its name in logs.commands.");
     public static final Field URL = string("url", "For http: the address to poll.");
     public static final Field HEADERS = map("headers", STRING, "For http: the headers of each request.");
-    public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the pause between two runs.")
-            .range(100, Duration.ofDays(1));
+    public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the pause between two runs.");
     private static final Field STATE = string("state", "What the source does.").oneOf("running", "stopped", "failing");
 
     public static final FieldSchema TYPE_SETTINGS =

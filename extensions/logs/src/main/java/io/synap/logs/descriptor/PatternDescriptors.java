@@ -48,7 +48,7 @@ public final class PatternDescriptors {
     public static final Field VARIABLE = integer(
                     "variable",
                     "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
-            .range(1, 60);
+            .atLeast(1);
 
     private static final FieldSchema EDITS = FieldSchema.of(
             IGNORED,

@@ -60,7 +60,7 @@ public final class SharedGroupDescriptors {
     public static final Field PROTECTS_EVENTS =
             flag("protects_events", "Retention keeps an event until the group is done with it.");
     public static final Field PENDING_MAX = integer("pending_max", "The most events that are delivered and not done.")
-            .range(1, Integer.MAX_VALUE);
+            .atLeast(1);
     public static final Field STRATEGY = string("strategy", "How an exclusive group assigns the partitions.")
             .oneOf("round_robin", "range", "sticky");
     public static final Field SESSION_TIMEOUT_MS =

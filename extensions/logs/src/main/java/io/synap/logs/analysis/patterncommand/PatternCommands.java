@@ -40,6 +40,7 @@ public final class PatternCommands {
     private static final Duration WAIT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;
+    private static final int VARIABLE_MAX = 60;
 
     private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
                     "id", each -> each.summary().id())
@@ -179,7 +180,7 @@ public final class PatternCommands {
     }
 
     private ExtensionReply split(ExtensionRequest request) {
-        int variable = (int) request.integer(VARIABLE, 0);
+        int variable = (int) request.integer(VARIABLE, 0, VARIABLE.min(), VARIABLE_MAX);
         return edit(
                 request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }

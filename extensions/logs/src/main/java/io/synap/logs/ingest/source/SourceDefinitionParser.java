@@ -20,6 +20,7 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.command.Field;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,8 +32,11 @@ import java.util.stream.Stream;
 final class SourceDefinitionParser {
     private static final int NAME_CHARS_MAX = 200;
     private static final int TEXT_CHARS_MAX = 2048;
+    private static final int PORT_MAX = 65_535;
     private static final int HEADERS_MAX = 16;
     private static final int HEADER_CHARS_MAX = 8 << 10;
+    private static final long INTERVAL_MILLIS_MIN = 100;
+    private static final long INTERVAL_MILLIS_MAX = Duration.ofDays(1).toMillis();
     private static final long POLL_MILLIS = 10_000;
     private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_-]+");
     private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
@@ -64,13 +68,17 @@ final class SourceDefinitionParser {
                 request.has(NAME) ? text(request, NAME, NAME_CHARS_MAX) : checkedId,
                 type.text(),
                 type.takes("protocol") ? choice(request, PROTOCOL, "both", "tcp", "udp") : "",
-                (int) request.integer(PORT, 0),
+                (int) request.integer(PORT, 0, 1, PORT_MAX),
                 type.takes("path") ? path(text(request, PATH, TEXT_CHARS_MAX)) : "",
                 type.takes("from") ? choice(request, FROM, "beginning", "end") : "",
                 type.takes("command") ? text(request, COMMAND, NAME_CHARS_MAX) : "",
                 type.takes("url") ? url(text(request, URL, TEXT_CHARS_MAX)) : "",
                 headers(request),
-                request.integer(INTERVAL_MS, type == LogSourceType.HTTP ? POLL_MILLIS : 0),
+                request.integer(
+                        INTERVAL_MS,
+                        type == LogSourceType.HTTP ? POLL_MILLIS : 0,
+                        INTERVAL_MILLIS_MIN,
+                        INTERVAL_MILLIS_MAX),
                 false,
                 nowMillis,
                 0);

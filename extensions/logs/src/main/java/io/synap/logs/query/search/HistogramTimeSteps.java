@@ -1,12 +1,14 @@
 package io.synap.logs.query.search;
 
 import io.synap.extension.command.ExtensionRequest;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 
 /** The time steps of a histogram. They start at multiples of their width, counted from 1970 in UTC. Immutable. */
 record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
     static final int COUNT_MAX = 1000;
+    static final long WIDTH_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** One step for all times that a record can have. */
     static final HistogramTimeSteps ONE = new HistogramTimeSteps(Long.MIN_VALUE / 4, Long.MAX_VALUE, 1);

@@ -12,6 +12,7 @@ import io.synap.logs.query.index.IndexSearch;
 import io.synap.logs.query.index.SearchCriteria;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
 
     private static final int PATTERNS_DEFAULT = 5;
+    private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
     /** @param finder gives the patterns for a query and a limit */
     static LogSearchQuery of(
@@ -41,7 +43,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             if (request.has(FROM)) {
                 throw ExtensionRequest.invalid("a search has from or last_ms, not both");
             }
-            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0));
+            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
             return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);

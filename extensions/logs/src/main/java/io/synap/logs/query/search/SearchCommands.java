@@ -67,7 +67,7 @@ public final class SearchCommands {
     private ExtensionReply histogram(ExtensionRequest request) {
         String by = request.text(BY, "level");
         int shown = (int) request.integer(GROUPS, 10);
-        long width = request.integer(STEP_MS, 0);
+        long width = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
         LogSearchQuery question = question(request);
         try (IndexSearch search = start(question.criteria())) {
             IndexSearch.Span span = search.span();

@@ -33,7 +33,7 @@ final class SharedGroupSettingsJson {
                         ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
                         : before.protectsEvents(),
                 (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, before.deadLettersMax()),
-                (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, before.pendingMax()));
+                (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, before.pendingMax(), Integer.MAX_VALUE));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
             throw JsonObjectReader.invalid("'backoff_min_ms' exceeds 'backoff_max_ms'");
         }
@@ -41,9 +41,13 @@ final class SharedGroupSettingsJson {
     }
 
     private static long setting(JsonObjectReader fields, Field field, long before) {
+        return setting(fields, field, before, field.max());
+    }
+
+    private static long setting(JsonObjectReader fields, Field field, long before, long max) {
         long value = fields.integer(field, before);
-        if (value < 0 || value > field.max()) {
-            throw JsonObjectReader.invalid("field '" + field + "' must be between 0 and " + field.max());
+        if (value < 0 || value > max) {
+            throw JsonObjectReader.invalid("field '" + field + "' must be between 0 and " + max);
         }
         return value;
     }
