@@ -1,16 +1,5 @@
 package io.synap.jobs;
 
-import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
-import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
-import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.StoredMessage;
@@ -25,7 +14,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -35,6 +23,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
+import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
 
 /** Starts jobs, takes their progress, and shows their history. Thread-safe. */
 final class JobRunCommands {
@@ -82,8 +80,7 @@ final class JobRunCommands {
 
     /** An argument of any type; an empty object if the request does not have it. */
     static JsonNode limited(ExtensionRequest request, Field field, int bytesMax) {
-        JsonNode value =
-                request.has(field) ? request.arguments().path(field.name()) : SnakeCaseJson.MAPPER.createObjectNode();
+        JsonNode value = request.has(field) ? request.json(field) : SnakeCaseJson.object();
         if (SnakeCaseJson.write(value).length > bytesMax) {
             throw ExtensionRequest.invalid(field + " has at most " + bytesMax + " bytes as JSON");
         }
@@ -103,7 +100,7 @@ final class JobRunCommands {
                 request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
                 request.line(CAUSATION_ID, recipient.requestId()),
                 recipient);
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         long due = now + request.integer(DELAY_MS, 0);
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
@@ -143,7 +140,7 @@ final class JobRunCommands {
                                 .text("queue", type.queue())
                                 .text("receipt", receipt)
                                 .integer("lease_ms", type.timeoutMs())));
-        StoredMessage message = runs.peek(type, ProjectRooms.part(receipt, 0))
+        StoredMessage message = runs.peek(type, Long.parseLong(receipt, 0, receipt.indexOf('-'), 10))
                 .orElseThrow(() -> new SynapException(ErrorCode.MESSAGE_NOT_FOUND))
                 .message();
         if (JobRunHistory.of(contents, type, message).isEmpty() && runs.freeRuns(contents, type) <= 0) {

@@ -1,20 +1,5 @@
 package io.synap.jobs;
 
-import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -36,6 +21,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 
 /** Creates, lists, changes, pauses and deletes schedules. Thread-safe. */
 final class JobScheduleCommands {
@@ -81,7 +80,7 @@ final class JobScheduleCommands {
                         contents -> ExtensionReply.of(json(named(contents, request, ID, Permission.READ)))));
         handlers.add(
                 JobScheduleDescriptors.UPDATE_SCHEDULE,
-                request -> update(request, before -> request.has(PAUSED) ? request.flag(PAUSED) : before.paused()));
+                request -> update(request, before -> request.flag(PAUSED, before.paused())));
         handlers.add(
                 JobScheduleDescriptors.DELETE_SCHEDULE,
                 request -> jobStore.with(
@@ -119,8 +118,7 @@ final class JobScheduleCommands {
                     "a type of job has at most " + OF_TYPE_MAX + " schedules, and a server " + SCHEDULES_MAX);
         }
         scheduler.requireCapacity(contents);
-        JobSchedule blank =
-                JobSchedule.of(id, type.id(), request.text(CRON), store.clock().millis());
+        JobSchedule blank = JobSchedule.of(id, type.id(), request.text(CRON), store.nowMillis());
         return ExtensionReply.of(json(save(contents, blank, request, request.flag(PAUSED))));
     }
 
@@ -153,7 +151,7 @@ final class JobScheduleCommands {
                 paused,
                 before.createdMs(),
                 before.position());
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         var _ = firing(given.ticks(), now);
         long after = before.position().afterMs();
         if (before.paused()
@@ -180,7 +178,7 @@ final class JobScheduleCommands {
             throw new SynapException(ErrorCode.JOB_REFUSED, "a default schedule stays; pause it instead");
         }
         contents.remove(JobSchedule.class, schedule.id());
-        return ExtensionReply.of(Map.of("id", schedule.id(), "deleted", true));
+        return ExtensionReply.deleted(schedule.id());
     }
 
     private ExtensionReply run(JobStore.Contents contents, ExtensionRequest request) {
@@ -205,7 +203,7 @@ final class JobScheduleCommands {
         if (request.has(SCHEDULE) == request.has(CRON) || (request.has(SCHEDULE) && request.has(TIME_ZONE))) {
             throw ExtensionRequest.invalid("a request has either schedule, or cron with an optional time_zone");
         }
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         JobSchedule schedule = request.has(SCHEDULE)
                 ? jobStore.with(contents -> named(contents, request, SCHEDULE, Permission.READ))
                 : JobSchedule.of("", "", request.text(CRON), now);
@@ -233,8 +231,7 @@ final class JobScheduleCommands {
     }
 
     private ObjectNode json(JobSchedule schedule) {
-        return JobReplyFilter.compact(SnakeCaseJson.MAPPER
-                        .createObjectNode()
+        return JobReplyFilter.compact(SnakeCaseJson.object()
                         .put("id", schedule.id())
                         .put("type", schedule.type())
                         .put("cron", schedule.cron())

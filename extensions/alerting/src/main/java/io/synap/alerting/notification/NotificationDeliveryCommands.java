@@ -16,9 +16,9 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -85,7 +85,7 @@ final class NotificationDeliveryCommands {
     }
 
     private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AlertOrigin origin = new AlertOrigin(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
         AlertTransition change = new AlertTransition(
@@ -108,7 +108,7 @@ final class NotificationDeliveryCommands {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode().put("id", example.id());
+        ObjectNode json = SnakeCaseJson.object().put("id", example.id());
         json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
         attempt.map(ChannelDeliveryWorker.Attempt::error)
                 .ifPresent(error -> json.put("status", "failed").put("error", error));
@@ -118,23 +118,20 @@ final class NotificationDeliveryCommands {
     private Stream<Letter> letters(NotificationChannel channel) {
         Function<Optional<String>, DeadLetterPage> read =
                 cursor -> queues.deadLetters().list(channel.queue(), DeadLetterFilter.all(), PAGE_LETTERS, cursor);
-        return Stream.iterate(
-                        Optional.of(read.apply(Optional.empty())),
-                        Optional::isPresent,
-                        page -> page.map(DeadLetterPage::cursor)
-                                .filter(Optional::isPresent)
-                                .map(read))
-                .flatMap(page -> page.orElseThrow().letters().stream())
+        return StorageCalls.pages(
+                        read.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(read))
+                .flatMap(page -> page.letters().stream())
                 .map(Letter::of);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         NotificationChannel channel = named(request);
         return FIELDS.answer(request, letters(channel), letter -> {
-            ObjectNode json = SnakeCaseJson.MAPPER.valueToTree(letter);
+            ObjectNode json = SnakeCaseJson.object(letter);
             json.put("message_id", Long.toString(letter.messageId()));
             // Another request can have redriven it.
-            ProjectRooms.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
+            StorageCalls.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
                 byte[] body = queues.deadLetters()
                         .get(channel.queue(), letter.messageId())
                         .payload();

@@ -1,5 +1,11 @@
 package io.synap.alerting.rule;
 
+import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.MetadataStore;
+import java.util.List;
+import java.util.TreeMap;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.CHANNELS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.COOLDOWN_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.ENABLED;
@@ -8,13 +14,6 @@ import static io.synap.alerting.descriptor.AlertRuleDescriptors.INTERVAL_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.LABELS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.SEVERITY;
 import static io.synap.logs.descriptor.LogFields.NAME;
-
-import io.synap.alerting.notification.AlertArgumentParser;
-import io.synap.alerting.notification.AlertOrigin;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.MetadataStore;
-import java.util.List;
-import java.util.TreeMap;
 
 /**
  * A condition and how it notifies, as stored. Immutable.
@@ -66,7 +65,7 @@ record AlertRule(
                 changed,
                 next,
                 request.integer(INTERVAL_MS, intervalMs),
-                request.has(ENABLED) ? request.flag(ENABLED) : enabled || isNew,
+                request.flag(ENABLED, enabled || isNew),
                 createdMs,
                 now,
                 goesOn ? sinceMs : Math.max(now, sinceMs + 1),

@@ -1,12 +1,5 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY_ENCODING;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.HEADERS;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.PATH;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.QUERY;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.REDACTED;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.TextTruncation;
@@ -23,6 +16,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY_ENCODING;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.HEADERS;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.PATH;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.QUERY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.REDACTED;
 
 /** The request of a replay: a snapshot with the changes of the caller. Confined to one thread. */
 final class ReplayRequest {
@@ -73,7 +72,7 @@ final class ReplayRequest {
         if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
-        path = limited("path", request.text(PATH, snapshot.text("path")), PATH_CHARS_MAX);
+        path = request.text(PATH, snapshot.text("path"), PATH_CHARS_MAX);
         var _ = keeps("/path", path, false);
         query = query(snapshot.content().query());
         headers(snapshot.content().request().headers());
@@ -101,7 +100,7 @@ final class ReplayRequest {
 
     /** A text replaces the query. An object sets parameters, and removes those that are null. */
     private String query(String recorded) {
-        boolean isWhole = request.arguments().path(QUERY.name()).isTextual();
+        boolean isWhole = request.json(QUERY).isTextual();
         Map<String, JsonNode> changes = isWhole ? Map.of() : changes(QUERY);
         List<String> pairs = new ArrayList<>();
         Set<String> set = new HashSet<>();
@@ -122,7 +121,8 @@ final class ReplayRequest {
         return pairs.stream()
                 .filter(pair -> !pair.isEmpty() && keeps("/query/" + nameOf(pair), pair, true))
                 .collect(Collectors.collectingAndThen(
-                        Collectors.joining("&"), text -> limited("query", text, 4 * TEXT_CHARS_MAX)));
+                        Collectors.joining("&"),
+                        text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
     }
 
     private static String nameOf(String pair) {
@@ -164,7 +164,7 @@ final class ReplayRequest {
     }
 
     private Map<String, JsonNode> changes(Field field) {
-        JsonNode given = request.arguments().path(field.name());
+        JsonNode given = request.json(field);
         if (request.has(field)
                 && (!given.isObject()
                         || given.size() > CHANGES_MAX
@@ -173,12 +173,13 @@ final class ReplayRequest {
         }
         Map<String, JsonNode> changes = new LinkedHashMap<>();
         given.forEachEntry(changes::put);
-        changes.values().forEach(value -> limited("a value of " + field, value.asText(), TEXT_CHARS_MAX));
+        changes.values()
+                .forEach(value -> ExtensionRequest.checkLength("a value of " + field, value.asText(), TEXT_CHARS_MAX));
         return changes;
     }
 
     private byte[] body(RedactedHttpMessage recorded) {
-        JsonNode given = request.arguments().path(BODY.name());
+        JsonNode given = request.json(BODY);
         String encoding = request.text(BODY_ENCODING, "text");
         if (!encoding.equals("text") && !(encoding.equals("base64") && !given.isContainerNode())) {
             throw ExtensionRequest.invalid("body_encoding must be text, or base64 with a body that is a string");
@@ -204,12 +205,5 @@ final class ReplayRequest {
         }
         var _ = keeps("/body", new String(bytes, StandardCharsets.UTF_8), false);
         return bytes;
-    }
-
-    private static String limited(String name, String text, int charsMax) {
-        if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
-        }
-        return text;
     }
 }

@@ -1,12 +1,5 @@
 package io.synap.extension.command;
 
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.LIMIT;
-import static io.synap.extension.command.ExtensionFields.OFFSET;
-import static io.synap.extension.command.ExtensionFields.ORDER;
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -33,6 +26,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.LIMIT;
+import static io.synap.extension.command.ExtensionFields.OFFSET;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 
 /**
  * The fields of a kind of row, by which requests filter, search and order a list of such rows. Immutable.
@@ -227,7 +226,7 @@ public final class ListQuerySchema<T> {
      *
      * @param view makes a record, a map or a JSON tree of a row of the page
      */
-    public ExtensionReply answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
+    public ExtensionReply.Value answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
         Predicate<T> filter = filter(request.arguments());
         FilterableField<T> by = field(request.text(ORDER_BY, order.field()));
         Order wanted = new Order(
@@ -281,9 +280,9 @@ public final class ListQuerySchema<T> {
      */
     public static ExtensionReply.Value page(
             ExtensionRequest request, List<?> data, @Nullable Long total, @Nullable String cursor) {
-        ObjectNode json = SnakeCaseJson.MAPPER.createObjectNode();
+        ObjectNode json = SnakeCaseJson.object();
         ArrayNode array = json.putArray("data");
-        data.forEach(row -> array.add(row instanceof JsonNode tree ? tree : SnakeCaseJson.MAPPER.valueToTree(row)));
+        data.forEach(row -> array.add(SnakeCaseJson.tree(row)));
         json.putNull("error")
                 .putObject("metadata")
                 .put("limit", limit(request))

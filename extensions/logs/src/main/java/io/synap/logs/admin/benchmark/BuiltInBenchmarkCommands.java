@@ -1,11 +1,5 @@
 package io.synap.logs.admin.benchmark;
 
-import static io.synap.logs.descriptor.BenchmarkDescriptors.CLIENTS;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.DURATION_MS;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.FAMILIES;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.ID;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.VALUE_BYTES;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
@@ -23,6 +17,11 @@ import java.util.Map;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.CLIENTS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.DURATION_MS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.FAMILIES;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.ID;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.VALUE_BYTES;
 
 /** The commands of the built-in benchmark. Thread-safe. */
 public final class BuiltInBenchmarkCommands {
@@ -69,7 +68,7 @@ public final class BuiltInBenchmarkCommands {
         BenchmarkRun run = new BenchmarkRun(
                 UUID.randomUUID().toString().substring(24),
                 BenchmarkRun.RUNNING,
-                store.clock().millis(),
+                store.nowMillis(),
                 families(request),
                 (int) request.integer(CLIENTS, 1),
                 (int) request.integer(VALUE_BYTES, 64),
@@ -109,6 +108,6 @@ public final class BuiltInBenchmarkCommands {
     }
 
     private static ObjectNode shown(BenchmarkRun run) {
-        return SnakeCaseJson.MAPPER.<ObjectNode>valueToTree(run).put("measures", BenchmarkRun.MEASURES);
+        return SnakeCaseJson.object(run).put("measures", BenchmarkRun.MEASURES);
     }
 }

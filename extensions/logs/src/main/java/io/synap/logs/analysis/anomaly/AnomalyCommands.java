@@ -1,13 +1,5 @@
 package io.synap.logs.analysis.anomaly;
 
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_FROM;
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_TO;
-import static io.synap.logs.descriptor.FindingDescriptors.HISTORY_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.KINDS;
-import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
-import static io.synap.logs.descriptor.FindingDescriptors.SESSION;
-import static io.synap.logs.descriptor.FindingDescriptors.WINDOW_MS;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
@@ -21,6 +13,13 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_FROM;
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_TO;
+import static io.synap.logs.descriptor.FindingDescriptors.HISTORY_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.KINDS;
+import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.FindingDescriptors.SESSION;
+import static io.synap.logs.descriptor.FindingDescriptors.WINDOW_MS;
 
 /** The command that finds anomalies. Thread-safe. */
 public final class AnomalyCommands {
@@ -52,7 +51,7 @@ public final class AnomalyCommands {
                 ZoneId.of(store.catalogue().project(request.project()).timeZone()),
                 request.time(FINDING_FROM, Long.MIN_VALUE),
                 // Nothing is missing in the future.
-                to > store.clock().millis() ? Long.MAX_VALUE : to,
+                to > store.nowMillis() ? Long.MAX_VALUE : to,
                 FullScanRunner.limit(request));
         long history = request.integer(HISTORY_MS, HISTORY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
@@ -69,7 +68,7 @@ public final class AnomalyCommands {
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
-        for (String text : FullScanRunner.texts(request, KINDS, Kind.values().length)) {
+        for (String text : request.list(KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
                     .filter(each -> each.text().equals(text))
                     .findFirst()

@@ -1,7 +1,5 @@
 package io.synap.logs.analysis.duration;
 
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_LIMIT;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
@@ -11,6 +9,7 @@ import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_LIMIT;
 
 /** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
 public final class BottleneckCommands {
@@ -33,8 +32,6 @@ public final class BottleneckCommands {
         FilteredRecordScan selection = new FilteredRecordScan(store, request.project(), request.arguments());
         BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
         boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredRecordScan.Progress.within(time));
-        return SnakeCaseJson.MAPPER
-                .<ObjectNode>valueToTree(bottlenecks.result(limit))
-                .put("timed_out", !isComplete);
+        return SnakeCaseJson.object(bottlenecks.result(limit)).put("timed_out", !isComplete);
     }
 }

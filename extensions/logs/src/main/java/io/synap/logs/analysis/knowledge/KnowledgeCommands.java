@@ -1,12 +1,5 @@
 package io.synap.logs.analysis.knowledge;
 
-import static io.synap.logs.descriptor.KnowledgeDescriptors.KNOWLEDGE_LIMIT;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.DELETED;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -20,6 +13,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.KNOWLEDGE_LIMIT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.DELETED;
 
 /** Declares the commands of the knowledge base, and executes those that read. Thread-safe. */
 public final class KnowledgeCommands {
@@ -121,14 +120,10 @@ public final class KnowledgeCommands {
         });
     }
 
-    private String project(ExtensionRequest request) {
-        return store.catalogue().project(request.project()).id();
-    }
-
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
         Reading reading = new Reading();
-        Stream<Row> rows = knowledgeStore.of(project(request)).stream()
+        Stream<Row> rows = knowledgeStore.of(store.projectId(request)).stream()
                 .filter(entrySummary -> entrySummary.isDeleted == deleted)
                 .map(entrySummary -> new Row(reading, entrySummary, entrySummary.id));
         return answer(FIELDS, request, rows, request.project());
@@ -161,19 +156,17 @@ public final class KnowledgeCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        String project = project(request);
+        String project = store.projectId(request);
         KnowledgeEntry entry = request.has(VERSION) ? editor.version(request) : editor.visible(request);
         return ExtensionReply.of(entry.shownTo(project, request.caller().user()));
     }
 
     private ExtensionReply versions(ExtensionRequest request) {
-        String project = project(request);
+        String project = store.projectId(request);
         // The id of the path is no filter.
         ObjectNode filters = request.arguments().deepCopy().without("id");
         return VERSION_FIELDS.answer(
-                new ExtensionRequest(filters, request.headers(), request.body(), request.caller(), request.heap()),
-                knowledgeStore.versions(editor.own(request)),
-                entry -> entry.shownTo(project));
+                request.with(filters), knowledgeStore.versions(editor.own(request)), entry -> entry.shownTo(project));
     }
 
     private ExtensionReply suggest(ExtensionRequest request) {

@@ -1,13 +1,5 @@
 package io.synap.logs.analysis.knowledge;
 
-import static io.synap.logs.descriptor.KnowledgeDescriptors.EXPECTED_VERSION;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.HELPFUL;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.HARD;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -22,6 +14,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.EXPECTED_VERSION;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.HELPFUL;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.HARD;
 
 /** Finds the entry of a request, and changes it within a {@link KnowledgeStore#change}. Immutable. */
 final class KnowledgeEditor {
@@ -99,9 +98,7 @@ final class KnowledgeEditor {
                             ? "a deleted entry has the id '" + id + "'; restore it, or delete it with hard=true"
                             : "an entry has the id '" + id + "' already");
         });
-        return edit(
-                request,
-                KnowledgeEntry.blank(request.project(), id, store.clock().millis()));
+        return edit(request, KnowledgeEntry.blank(request.project(), id, store.nowMillis()));
     }
 
     JsonNode update(ExtensionRequest request) {
@@ -119,8 +116,7 @@ final class KnowledgeEditor {
                     .sampled(content.patternIds().getFirst())
                     .summary()
                     .template();
-            content = content.with(SnakeCaseJson.MAPPER
-                    .createObjectNode()
+            content = content.with(SnakeCaseJson.object()
                     .put("template", TextTruncation.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
         }
         return save(request, before, content);
@@ -145,8 +141,7 @@ final class KnowledgeEditor {
 
     /** @throws SynapException NO_PERMISSION, if it shows something to other projects and the caller may not administer this one */
     KnowledgeEntry changed(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
-        KnowledgeEntry after =
-                before.with(content, request.caller().user(), store.clock().millis());
+        KnowledgeEntry after = before.with(content, request.caller().user(), store.nowMillis());
         if (content.published() && !after.equals(before)) {
             request.caller().require(Permission.ADMIN, before.project());
         }
@@ -166,15 +161,14 @@ final class KnowledgeEditor {
     JsonNode delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
         KnowledgeEntry before = expected(request, hard);
-        KnowledgeEntry after = before.deletedAt(Math.max(1, store.clock().millis()));
+        KnowledgeEntry after = before.deletedAt(Math.max(1, store.nowMillis()));
         if (hard) {
             knowledgeStore.remove(own(request));
         } else {
             knowledgeStore.put(List.of(after));
         }
         audit(request, before, after);
-        return SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return SnakeCaseJson.object()
                 .put("id", before.id())
                 .put("deleted", true)
                 .put("removed", hard);

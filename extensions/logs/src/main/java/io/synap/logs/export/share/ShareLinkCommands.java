@@ -1,18 +1,11 @@
 package io.synap.logs.export.share;
 
-import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
-
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.ReportExporter;
@@ -28,6 +21,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
 
 /** Creates, lists, revokes and opens share links. Thread-safe. */
 public final class ShareLinkCommands {
@@ -72,9 +72,7 @@ public final class ShareLinkCommands {
                 .text("name", ShareLink::name)
                 .ranked(
                         "status",
-                        Stream.of(ShareLink.Status.values())
-                                .map(ShareLink.Status::text)
-                                .toList(),
+                        LowerCaseEnum.texts(ShareLink.Status.values()),
                         link -> link.status(now.getAsLong()).text())
                 .text("created_by", ShareLink::createdBy)
                 .integer("views", ShareLink::views)
@@ -88,17 +86,14 @@ public final class ShareLinkCommands {
         // The link would show what its creator may not see.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME.max() || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid("name has at most " + NAME.max() + " characters, and no control characters");
-        }
+        String name = request.name(NAME, (int) NAME.max());
         long life = life(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
         String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = new ShareLink(
                 token.id(),
                 analysis.project(),
@@ -159,14 +154,14 @@ public final class ShareLinkCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        long now = store.clock().millis();
-        String project = store.catalogue().project(request.project()).id();
+        long now = store.nowMillis();
+        String project = store.projectId(request);
         return fields(() -> now).answer(request, links.of(project), link -> link.json(now));
     }
 
     /** Also in a project that is deleted, whose links would work again when it is restored. */
     private ExtensionReply revoke(ExtensionRequest request) {
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         ShareLink link = links.find(request.text(ID))
                 .filter(found -> found.project().equals(request.project()))
                 .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))

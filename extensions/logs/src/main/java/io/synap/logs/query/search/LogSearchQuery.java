@@ -1,10 +1,5 @@
 package io.synap.logs.query.search;
 
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
-import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
-import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -16,6 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
+import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
 
 /**
  * A request's search query, in any mode. Immutable.
@@ -43,7 +42,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             if (request.has(FROM)) {
                 throw ExtensionRequest.invalid("a search has from or last_ms, not both");
             }
-            arguments.put("from", store.clock().millis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
+            arguments.put("from", store.nowMillis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
             return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);
