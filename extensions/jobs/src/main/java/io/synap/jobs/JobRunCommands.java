@@ -1,5 +1,16 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
+import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
+import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.StoredMessage;
@@ -23,16 +34,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
-import static io.synap.jobs.descriptor.JobRunDescriptors.CAUSATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.CORRELATION_ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.DELAY_MS;
-import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.KEY;
-import static io.synap.jobs.descriptor.JobRunDescriptors.NOTE;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PROGRESS;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RECEIPT;
-import static io.synap.jobs.descriptor.JobRunDescriptors.RESULT;
 
 /** Starts jobs, takes their progress, and shows their history. Thread-safe. */
 final class JobRunCommands {

@@ -1,5 +1,20 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
+import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
+import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
+import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -21,20 +36,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import static io.synap.jobs.descriptor.JobRunDescriptors.ID;
-import static io.synap.jobs.descriptor.JobRunDescriptors.PAYLOAD;
-import static io.synap.jobs.descriptor.JobRunDescriptors.SCHEDULE;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.COUNT;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.CRON;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.FROM;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.JITTER_MS;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.LATE_MS_MAX;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.MISSED_MAX;
-import static io.synap.jobs.descriptor.JobScheduleDescriptors.TIME_ZONE;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.PAUSED;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.time.format.DateTimeFormatter.ISO_OFFSET_DATE_TIME;
 
 /** Creates, lists, changes, pauses and deletes schedules. Thread-safe. */
 final class JobScheduleCommands {

@@ -1,5 +1,15 @@
 package io.synap.jobs;
 
+import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
+import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.command.ExtensionHandler;
@@ -21,15 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.ATTEMPTS_MAX;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.BACKOFF_MS;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.CONCURRENCY;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.DESCRIPTION;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.HANDLER;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.SECRET;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.TIMEOUT_MS;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.TYPE;
-import static io.synap.jobs.descriptor.JobTypeDescriptors.URL;
 
 /** Creates, lists, changes and deletes job types. Thread-safe. */
 final class JobTypeCommands {

@@ -1,5 +1,12 @@
 package io.synap.alerting.notification;
 
+import static io.synap.alerting.descriptor.NotificationDescriptors.COMMENT;
+import static io.synap.alerting.descriptor.NotificationDescriptors.DURATION_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ENDS_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.MATCHERS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.STARTS_MS;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.extension.command.ExtensionHandler;
@@ -12,12 +19,6 @@ import io.synap.logs.store.MetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Map;
 import java.util.UUID;
-import static io.synap.alerting.descriptor.NotificationDescriptors.COMMENT;
-import static io.synap.alerting.descriptor.NotificationDescriptors.DURATION_MS;
-import static io.synap.alerting.descriptor.NotificationDescriptors.ENDS_MS;
-import static io.synap.alerting.descriptor.NotificationDescriptors.MATCHERS;
-import static io.synap.alerting.descriptor.NotificationDescriptors.STARTS_MS;
-import static io.synap.logs.descriptor.LogFields.ID;
 
 /** Creates, lists and deletes the silences of a project. Thread-safe. */
 final class AlertSilenceCommands {

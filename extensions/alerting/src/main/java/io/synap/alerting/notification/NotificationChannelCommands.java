@@ -1,5 +1,14 @@
 package io.synap.alerting.notification;
 
+import static io.synap.alerting.descriptor.NotificationDescriptors.ATTEMPTS_MAX;
+import static io.synap.alerting.descriptor.NotificationDescriptors.BACKOFF_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ROOM;
+import static io.synap.alerting.descriptor.NotificationDescriptors.SECRET;
+import static io.synap.alerting.descriptor.NotificationDescriptors.TO;
+import static io.synap.alerting.descriptor.NotificationDescriptors.TYPE;
+import static io.synap.alerting.descriptor.NotificationDescriptors.URL;
+import static io.synap.logs.descriptor.LogFields.ID;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
@@ -21,14 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import static io.synap.alerting.descriptor.NotificationDescriptors.ATTEMPTS_MAX;
-import static io.synap.alerting.descriptor.NotificationDescriptors.BACKOFF_MS;
-import static io.synap.alerting.descriptor.NotificationDescriptors.ROOM;
-import static io.synap.alerting.descriptor.NotificationDescriptors.SECRET;
-import static io.synap.alerting.descriptor.NotificationDescriptors.TO;
-import static io.synap.alerting.descriptor.NotificationDescriptors.TYPE;
-import static io.synap.alerting.descriptor.NotificationDescriptors.URL;
-import static io.synap.logs.descriptor.LogFields.ID;
 
 /** Creates, lists, changes and deletes the channels of a project. Thread-safe. */
 final class NotificationChannelCommands {

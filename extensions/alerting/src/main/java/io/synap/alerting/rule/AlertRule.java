@@ -1,11 +1,5 @@
 package io.synap.alerting.rule;
 
-import io.synap.alerting.notification.AlertArgumentParser;
-import io.synap.alerting.notification.AlertOrigin;
-import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.MetadataStore;
-import java.util.List;
-import java.util.TreeMap;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.CHANNELS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.COOLDOWN_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.ENABLED;
@@ -14,6 +8,13 @@ import static io.synap.alerting.descriptor.AlertRuleDescriptors.INTERVAL_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.LABELS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.SEVERITY;
 import static io.synap.logs.descriptor.LogFields.NAME;
+
+import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.alerting.notification.AlertOrigin;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.store.MetadataStore;
+import java.util.List;
+import java.util.TreeMap;
 
 /**
  * A condition and how it notifies, as stored. Immutable.

@@ -1,5 +1,12 @@
 package io.synap.monitoring.replay;
 
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY_ENCODING;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.HEADERS;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.PATH;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.QUERY;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.REDACTED;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.TextTruncation;
@@ -16,12 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.BODY_ENCODING;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.HEADERS;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.PATH;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.QUERY;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.REDACTED;
 
 /** The request of a replay: a snapshot with the changes of the caller. Confined to one thread. */
 final class ReplayRequest {

@@ -1,5 +1,14 @@
 package io.synap.monitoring.replay;
 
+import static io.synap.monitoring.descriptor.ReplayDescriptors.DURATION_MS_MIN;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.IGNORE;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.METHOD;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.REPLAY_PATH;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.RULES;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.SAMPLE;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.STATUS;
+import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -9,14 +18,6 @@ import io.synap.logs.store.MetadataStore;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.DURATION_MS_MIN;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.IGNORE;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.METHOD;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.REPLAY_PATH;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.RULES;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.SAMPLE;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.STATUS;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
 
 /**
  * A project's request snapshot settings. Immutable.

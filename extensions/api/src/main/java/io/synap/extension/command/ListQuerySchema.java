@@ -1,5 +1,12 @@
 package io.synap.extension.command;
 
+import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionFields.LIMIT;
+import static io.synap.extension.command.ExtensionFields.OFFSET;
+import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -26,12 +33,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.LIMIT;
-import static io.synap.extension.command.ExtensionFields.OFFSET;
-import static io.synap.extension.command.ExtensionFields.ORDER;
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
 
 /**
  * The fields of a kind of row, by which requests filter, search and order a list of such rows. Immutable.

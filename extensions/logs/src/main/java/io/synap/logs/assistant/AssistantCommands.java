@@ -1,5 +1,11 @@
 package io.synap.logs.assistant;
 
+import static io.synap.extension.text.SnakeCaseJson.object;
+import static io.synap.logs.descriptor.AssistantDescriptors.AI;
+import static io.synap.logs.descriptor.AssistantDescriptors.FRESH;
+import static io.synap.logs.descriptor.AssistantDescriptors.PREVIEW;
+import static io.synap.logs.descriptor.AssistantDescriptors.STREAM;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -22,11 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import static io.synap.extension.text.SnakeCaseJson.object;
-import static io.synap.logs.descriptor.AssistantDescriptors.AI;
-import static io.synap.logs.descriptor.AssistantDescriptors.FRESH;
-import static io.synap.logs.descriptor.AssistantDescriptors.PREVIEW;
-import static io.synap.logs.descriptor.AssistantDescriptors.STREAM;
 
 /** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
 public final class AssistantCommands {

@@ -1,5 +1,11 @@
 package io.synap.logs.admin.benchmark;
 
+import static io.synap.logs.descriptor.BenchmarkDescriptors.CLIENTS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.DURATION_MS;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.FAMILIES;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.ID;
+import static io.synap.logs.descriptor.BenchmarkDescriptors.VALUE_BYTES;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.error.SynapClientException;
@@ -17,11 +23,6 @@ import java.util.Map;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.CLIENTS;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.DURATION_MS;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.FAMILIES;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.ID;
-import static io.synap.logs.descriptor.BenchmarkDescriptors.VALUE_BYTES;
 
 /** The commands of the built-in benchmark. Thread-safe. */
 public final class BuiltInBenchmarkCommands {

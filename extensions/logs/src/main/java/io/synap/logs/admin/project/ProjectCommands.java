@@ -1,5 +1,14 @@
 package io.synap.logs.admin.project;
 
+import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.ProjectDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_BYTES;
+import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
+import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -27,14 +36,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import static io.synap.logs.descriptor.LogFields.DELETED;
-import static io.synap.logs.descriptor.LogFields.HARD;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.ProjectDescriptors.DESCRIPTION;
-import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_BYTES;
-import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
-import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
 
 /** Creates, lists, changes and deletes projects. Thread-safe. */
 public final class ProjectCommands {

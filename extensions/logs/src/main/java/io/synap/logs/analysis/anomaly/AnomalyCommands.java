@@ -1,5 +1,13 @@
 package io.synap.logs.analysis.anomaly;
 
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_FROM;
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_TO;
+import static io.synap.logs.descriptor.FindingDescriptors.HISTORY_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.KINDS;
+import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.FindingDescriptors.SESSION;
+import static io.synap.logs.descriptor.FindingDescriptors.WINDOW_MS;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
@@ -13,13 +21,6 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_FROM;
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_TO;
-import static io.synap.logs.descriptor.FindingDescriptors.HISTORY_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.KINDS;
-import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
-import static io.synap.logs.descriptor.FindingDescriptors.SESSION;
-import static io.synap.logs.descriptor.FindingDescriptors.WINDOW_MS;
 
 /** The command that finds anomalies. Thread-safe. */
 public final class AnomalyCommands {

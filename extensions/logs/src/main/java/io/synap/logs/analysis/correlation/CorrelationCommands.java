@@ -1,5 +1,17 @@
 package io.synap.logs.analysis.correlation;
 
+import static io.synap.logs.descriptor.FindingDescriptors.ACROSS;
+import static io.synap.logs.descriptor.FindingDescriptors.APPLY_SKEW;
+import static io.synap.logs.descriptor.FindingDescriptors.BUCKETS;
+import static io.synap.logs.descriptor.FindingDescriptors.BY;
+import static io.synap.logs.descriptor.FindingDescriptors.ID_ATTRIBUTE;
+import static io.synap.logs.descriptor.FindingDescriptors.LAG_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.PROJECTS;
+import static io.synap.logs.descriptor.FindingDescriptors.REFERENCE;
+import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.FindingDescriptors.SKEW_MAX_MS;
+import static io.synap.logs.descriptor.FindingDescriptors.SUPPORT_MIN;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
@@ -21,17 +33,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import static io.synap.logs.descriptor.FindingDescriptors.ACROSS;
-import static io.synap.logs.descriptor.FindingDescriptors.APPLY_SKEW;
-import static io.synap.logs.descriptor.FindingDescriptors.BUCKETS;
-import static io.synap.logs.descriptor.FindingDescriptors.BY;
-import static io.synap.logs.descriptor.FindingDescriptors.ID_ATTRIBUTE;
-import static io.synap.logs.descriptor.FindingDescriptors.LAG_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.PROJECTS;
-import static io.synap.logs.descriptor.FindingDescriptors.REFERENCE;
-import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
-import static io.synap.logs.descriptor.FindingDescriptors.SKEW_MAX_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.SUPPORT_MIN;
 
 /** The commands that compare patterns, sources and projects. Thread-safe. */
 public final class CorrelationCommands {

@@ -1,5 +1,7 @@
 package io.synap.logs.analysis.duration;
 
+import static io.synap.logs.descriptor.FindingDescriptors.FINDING_LIMIT;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
@@ -9,7 +11,6 @@ import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.query.records.FilteredRecordScan;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
-import static io.synap.logs.descriptor.FindingDescriptors.FINDING_LIMIT;
 
 /** Finds the bottlenecks among the records of a project while the caller waits. Thread-safe. */
 public final class BottleneckCommands {

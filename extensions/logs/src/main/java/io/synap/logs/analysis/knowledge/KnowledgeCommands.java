@@ -1,5 +1,12 @@
 package io.synap.logs.analysis.knowledge;
 
+import static io.synap.logs.descriptor.KnowledgeDescriptors.KNOWLEDGE_LIMIT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.DELETED;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -13,12 +20,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.KNOWLEDGE_LIMIT;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.DELETED;
 
 /** Declares the commands of the knowledge base, and executes those that read. Thread-safe. */
 public final class KnowledgeCommands {

@@ -1,5 +1,13 @@
 package io.synap.logs.analysis.knowledge;
 
+import static io.synap.logs.descriptor.KnowledgeDescriptors.EXPECTED_VERSION;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.HELPFUL;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
+import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
+import static io.synap.logs.descriptor.LogFields.HARD;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -14,13 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.EXPECTED_VERSION;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.HELPFUL;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
-import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.HARD;
 
 /** Finds the entry of a request, and changes it within a {@link KnowledgeStore#change}. Immutable. */
 final class KnowledgeEditor {

@@ -1,5 +1,11 @@
 package io.synap.logs.analysis.patterncommand;
 
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.PatternDescriptors.IDS;
+import static io.synap.logs.descriptor.PatternDescriptors.IGNORED;
+import static io.synap.logs.descriptor.PatternDescriptors.VARIABLE;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
@@ -26,11 +32,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.PatternDescriptors.IDS;
-import static io.synap.logs.descriptor.PatternDescriptors.IGNORED;
-import static io.synap.logs.descriptor.PatternDescriptors.VARIABLE;
 
 /** Lists, shows and edits patterns. The worker applies each edit, in order with the lines. Thread-safe. */
 public final class PatternCommands {

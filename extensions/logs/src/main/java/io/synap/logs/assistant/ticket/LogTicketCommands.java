@@ -1,5 +1,13 @@
 package io.synap.logs.assistant.ticket;
 
+import static io.synap.logs.descriptor.TicketDescriptors.ANALYSIS;
+import static io.synap.logs.descriptor.TicketDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.TicketDescriptors.ID;
+import static io.synap.logs.descriptor.TicketDescriptors.PATTERNS;
+import static io.synap.logs.descriptor.TicketDescriptors.SEVERITY;
+import static io.synap.logs.descriptor.TicketDescriptors.STATUS;
+import static io.synap.logs.descriptor.TicketDescriptors.TITLE;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionHandler;
@@ -20,13 +28,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Optional;
 import java.util.UUID;
-import static io.synap.logs.descriptor.TicketDescriptors.ANALYSIS;
-import static io.synap.logs.descriptor.TicketDescriptors.DESCRIPTION;
-import static io.synap.logs.descriptor.TicketDescriptors.ID;
-import static io.synap.logs.descriptor.TicketDescriptors.PATTERNS;
-import static io.synap.logs.descriptor.TicketDescriptors.SEVERITY;
-import static io.synap.logs.descriptor.TicketDescriptors.STATUS;
-import static io.synap.logs.descriptor.TicketDescriptors.TITLE;
 
 /** The tickets of each project, in a compacted room with their ids as keys. Nothing of them stays on the heap. Thread-safe. */
 public final class LogTicketCommands {

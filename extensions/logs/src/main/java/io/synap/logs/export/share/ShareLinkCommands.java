@@ -1,5 +1,13 @@
 package io.synap.logs.export.share;
 
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
+import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
+
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -21,13 +29,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.ANALYSIS_ID;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.EXPIRES_IN_MS;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.ID;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.MAX_VIEWS;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.NAME;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.PASSWORD;
-import static io.synap.logs.descriptor.ShareLinkDescriptors.REDACT;
 
 /** Creates, lists, revokes and opens share links. Thread-safe. */
 public final class ShareLinkCommands {

@@ -1,5 +1,10 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
+import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
@@ -11,10 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
-import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
-import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
 
 /**
  * A request's search query, in any mode. Immutable.

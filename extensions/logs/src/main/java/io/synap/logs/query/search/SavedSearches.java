@@ -1,5 +1,13 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionFields.TO;
+import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogSearchDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.QUERY;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
@@ -15,13 +23,6 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.Set;
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.extension.command.ExtensionFields.TO;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogSearchDescriptors.DESCRIPTION;
-import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
-import static io.synap.logs.descriptor.LogSearchDescriptors.QUERY;
 
 /** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
 public final class SavedSearches {
