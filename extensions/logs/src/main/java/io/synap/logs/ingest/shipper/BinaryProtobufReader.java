@@ -3,6 +3,7 @@ package io.synap.logs.ingest.shipper;
 import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.Arrays;
@@ -50,7 +51,12 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
     /** Also for tags and lengths, whose upper bits the library's 32-bit methods would ignore. */
     private long varint() {
         try {
-            return in.readRawVarint64();
+            long number = in.readRawVarint64();
+            // The library's fast path accepts a tenth byte that announces an eleventh.
+            if (bytes[position() - 1] < 0) {
+                throw new InvalidProtocolBufferException("a varint has more than 10 bytes");
+            }
+            return number;
         } catch (IOException endless) {
             throw malformed("protobuf: a number does not end before byte " + position());
         }
