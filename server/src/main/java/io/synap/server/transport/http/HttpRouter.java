@@ -35,9 +35,7 @@ final class HttpRouter {
             "POST /api/v1/command",
             "POST /api/v1/queues/{queue}/messages",
             "POST /api/v1/streams/{room}/events",
-            "POST /api/v1/channels/{channel}/messages",
-            "GET /kv/get/{key}",
-            "POST /kv/set");
+            "POST /api/v1/channels/{channel}/messages");
 
     private final Vertx vertx;
     private final Map<String, List<Entry>> byResource = new HashMap<>();
