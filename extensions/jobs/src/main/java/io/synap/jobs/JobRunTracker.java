@@ -7,6 +7,7 @@ import io.synap.client.queue.DeadLetterPage;
 import io.synap.client.queue.MessagePage;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.queue.StoredMessage;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -152,14 +153,14 @@ final class JobRunTracker {
                                 .as(
                                         JobRun.UNKNOWN,
                                         "its dead letter has left the queue while some were redriven and some removed",
-                                        store.clock().millis())
+                                        store.nowMillis())
                         : run.state().ofMessage(0));
     }
 
     /** @param unseen deliveries of the run since the last look, as far as they are known */
     private JobRun ended(JobType type, JobRun run, QueueStats.Counts then, QueueStats queue, long unseen) {
         QueueStats.Counts counts = queue.counts();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         JobRun.State state = run.state();
         if (type.runsInServer() || counts.acked() <= then.acked()) {
             return run.with(state.as(JobRun.CANCELLED, "its message was removed from the queue", now));
@@ -190,11 +191,10 @@ final class JobRunTracker {
 
     /** One page is on the heap at a time. */
     private static Stream<StoredMessage> pages(Function<Optional<String>, MessagePage> read) {
-        return Stream.iterate(
-                        Optional.of(read.apply(Optional.empty())),
-                        Optional::isPresent,
-                        page -> page.flatMap(MessagePage::cursor).map(cursor -> read.apply(Optional.of(cursor))))
+        return StorageCalls.pages(
+                        read.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(read))
                 .limit(PAGES_MAX)
-                .flatMap(page -> page.orElseThrow().messages().stream());
+                .flatMap(page -> page.messages().stream());
     }
 }

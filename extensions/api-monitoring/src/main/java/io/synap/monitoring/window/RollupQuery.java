@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
 import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
@@ -41,13 +40,6 @@ public final class RollupQuery {
         this.filter = filter;
     }
 
-    static boolean exists(LogProjectStore store, String project) {
-        return store.catalogue()
-                .find(MetadataStore.PROJECTS, project, "")
-                .filter(found -> found.deletedMillis() == 0)
-                .isPresent();
-    }
-
     /**
      * The project that these arguments name, or else those with requests that the caller may read.
      *
@@ -72,7 +64,7 @@ public final class RollupQuery {
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
                 .read(From.offset(new RollupStore(store, project).progress().offset())).stream()
-                        .mapToLong(event -> Math.max(0, store.clock().millis() - ProjectRooms.receivedMillis(event)))
+                        .mapToLong(event -> Math.max(0, store.nowMillis() - ProjectRooms.receivedMillis(event)))
                         .findFirst()
                         .orElse(0);
     }

@@ -10,7 +10,6 @@ import static io.synap.logs.descriptor.ProjectDescriptors.RETENTION_MS;
 import static io.synap.logs.descriptor.ProjectDescriptors.TIME_ZONE;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -37,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Creates, lists, changes and deletes projects. Thread-safe. */
 public final class ProjectCommands {
@@ -132,11 +132,7 @@ public final class ProjectCommands {
         String id = catalogue.exclusively(() -> {
             LogProjectDefinition project = hard ? alsoDeleted(named) : catalogue.project(named);
             if (project.deletedMillis() == 0) {
-                catalogue.put(
-                        MetadataStore.PROJECTS,
-                        project.id(),
-                        "",
-                        deletedAt(project, store.clock().millis()));
+                catalogue.put(MetadataStore.PROJECTS, project.id(), "", deletedAt(project, store.nowMillis()));
             }
             return project.id();
         });
@@ -151,11 +147,8 @@ public final class ProjectCommands {
                     .forEach(file -> catalogue.remove(UploadedFileMetadata.KIND, id, file.id()));
             catalogue.removeAll(id);
         }
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
-                .put("id", id)
-                .put("deleted", true)
-                .put("removed", hard));
+        return ExtensionReply.of(
+                SnakeCaseJson.object().put("id", id).put("deleted", true).put("removed", hard));
     }
 
     private synchronized ExtensionReply restore(ExtensionRequest request) {
@@ -164,14 +157,10 @@ public final class ProjectCommands {
             return ExtensionReply.of(json(project));
         }
         ProjectRooms rooms = new ProjectRooms(store.client(), project.id());
-        try {
-            List.of(rooms.input(), rooms.records(), rooms.state()).forEach(rooms.rooms()::info);
-        } catch (SynapClientException failed) {
-            throw failed.is(ErrorCode.ROOM_NOT_FOUND)
-                    ? new SynapException(
-                            ErrorCode.PROJECT_NOT_FOUND,
-                            "the project is partly removed; delete it with hard=true again")
-                    : failed;
+        if (Stream.of(rooms.input(), rooms.records(), rooms.state())
+                .anyMatch(room -> room.infoIfExists().isEmpty())) {
+            throw new SynapException(
+                    ErrorCode.PROJECT_NOT_FOUND, "the project is partly removed; delete it with hard=true again");
         }
         LogProjectDefinition restored = deletedAt(project, 0);
         catalogue.put(MetadataStore.PROJECTS, restored.id(), "", restored);
@@ -192,13 +181,14 @@ public final class ProjectCommands {
                 project.retentionMillis(),
                 project.retentionBytes(),
                 project.createdMillis(),
-                store.clock().millis(),
+                store.nowMillis(),
                 millis);
     }
 
     /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
     private static String idOf(String name) {
-        String id = Normalizer.normalize(limited("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
+        String id = Normalizer.normalize(
+                        ExtensionRequest.checkLength("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("\\p{M}", "")
                 .replaceAll("[^a-z0-9._]+", "-")
@@ -221,27 +211,20 @@ public final class ProjectCommands {
 
     /** With the settings that the request has. */
     private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
-        String name = limited("name", request.text(NAME, project.name()), NAME_CHARS_MAX);
+        String name = request.text(NAME, project.name(), NAME_CHARS_MAX);
         if (name.isBlank()) {
             throw ExtensionRequest.invalid("name must not be empty");
         }
         return new LogProjectDefinition(
                 project.id(),
                 name,
-                limited("description", request.text(DESCRIPTION, project.description()), DESCRIPTION_CHARS_MAX),
+                request.text(DESCRIPTION, project.description(), DESCRIPTION_CHARS_MAX),
                 zone(request.text(TIME_ZONE, project.timeZone())),
                 request.integer(RETENTION_MS, project.retentionMillis(), 0, RETENTION_MILLIS_MAX),
                 request.integer(RETENTION_BYTES, project.retentionBytes(), 0, RETENTION_BYTES_MAX),
                 project.createdMillis(),
-                store.clock().millis(),
+                store.nowMillis(),
                 project.deletedMillis());
-    }
-
-    private static String limited(String name, String text, int charsMax) {
-        if (text.length() > charsMax) {
-            throw ExtensionRequest.invalid(name + " has at most " + charsMax + " characters");
-        }
-        return text;
     }
 
     private static String zone(String name) {
@@ -253,8 +236,7 @@ public final class ProjectCommands {
     }
 
     private static ObjectNode json(LogProjectDefinition project) {
-        ObjectNode json = SnakeCaseJson.MAPPER
-                .createObjectNode()
+        ObjectNode json = SnakeCaseJson.object()
                 .put("id", project.id())
                 .put("name", project.name())
                 .put("description", project.description())

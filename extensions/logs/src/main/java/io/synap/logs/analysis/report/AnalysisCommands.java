@@ -99,16 +99,12 @@ public final class AnalysisCommands {
         return present;
     }
 
-    private AnalysisStore ledger(String project) {
-        return new AnalysisStore(store, store.rooms(project).project());
-    }
-
     private static AnalysisId id(ExtensionRequest request) {
         return AnalysisId.parse(request.text(ID), request.project());
     }
 
     private AnalysisMetadata find(AnalysisId id) {
-        return ledger(id.project()).get(id);
+        return AnalysisStore.of(store, id.project()).get(id);
     }
 
     private ObjectNode row(AnalysisMetadata analysis) {
@@ -128,11 +124,7 @@ public final class AnalysisCommands {
         // The answer can be a result.
         request.caller().require(Permission.READ, request.project());
         ProjectRooms rooms = store.rooms(request.project());
-        String name = request.text(NAME, "").strip();
-        if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "name has at most " + NAME_CHARS_MAX + " characters, and no control characters");
-        }
+        String name = request.name(NAME, NAME_CHARS_MAX);
         boolean waits = request.flag(AnalysisDescriptors.WAIT);
         AnalysisScope scope = AnalysisScope.of(request, store);
         RoomInfo backlog = rooms.backlog();
@@ -149,13 +141,7 @@ public final class AnalysisCommands {
             return ExtensionReply.of(200, shown(same.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
-                analysisStore.newId().text(),
-                name,
-                scope,
-                inputEnd,
-                store.clock().millis(),
-                AnalysisMetadata.State.NEW,
-                0);
+                analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
         ActiveAnalysis job = runner().accept(analysis, request.caller().recipient());
         if (waits && waiting.tryAcquire()) {
             try {
@@ -169,7 +155,7 @@ public final class AnalysisCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisStore.Use use = analysisStore.use();
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
@@ -205,7 +191,7 @@ public final class AnalysisCommands {
     private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
         Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
-        return ((ExtensionReply.Value) AnalysisMetadata.FIELDS.answer(request, rows, this::row)).json();
+        return AnalysisMetadata.FIELDS.answer(request, rows, this::row).json();
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -215,9 +201,9 @@ public final class AnalysisCommands {
             throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
         }
         AnalysisId id = id(request);
-        AnalysisStore analysisStore = ledger(id.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, id.project());
         AnalysisRunner present = runner();
-        long now = store.clock().millis();
+        long now = store.nowMillis();
         AnalysisMetadata after = analysisStore
                 .change(id, before -> {
                     if (before.deletedMs() != 0 && !hard) {
@@ -232,8 +218,7 @@ public final class AnalysisCommands {
         if (hard) {
             analysisStore.remove(id);
         }
-        return ExtensionReply.of(SnakeCaseJson.MAPPER
-                .createObjectNode()
+        return ExtensionReply.of(SnakeCaseJson.object()
                 .put("id", id.text())
                 .put("status", after.status())
                 .put("deleted", hard || after.deletedMs() != 0)
@@ -242,7 +227,7 @@ public final class AnalysisCommands {
 
     private ExtensionReply compare(ExtensionRequest request) {
         AnalysisMetadata later = find(id(request));
-        AnalysisStore analysisStore = ledger(request.project());
+        AnalysisStore analysisStore = AnalysisStore.of(store, request.project());
         AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
                 ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
@@ -265,7 +250,7 @@ public final class AnalysisCommands {
         json.set("summary", report.get("summary"));
         json.set("quality", report.get("quality"));
         AnalysisMetadata.State state = analysis.state();
-        long end = analysis.hasEnded() ? state.endedMs() : store.clock().millis();
+        long end = analysis.hasEnded() ? state.endedMs() : store.nowMillis();
         long start = state.startedMs() == 0 ? end : state.startedMs();
         AnalysisMetadata.Outcome outcome = state.outcome();
         json.putObject("performance")

@@ -104,8 +104,8 @@ public final class LogSourceSupervisor {
 
     synchronized LogSourceDefinition delete(String project, String id, boolean hard) {
         LogSourceDefinition source = find(project, id);
-        LogSourceDefinition deleted = disable(
-                source.with(true, source.deletedMillis() == 0 ? store.clock().millis() : source.deletedMillis()));
+        LogSourceDefinition deleted =
+                disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
             var _ = store.rooms(project).control(WorkerControlEvent.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             catalogue.remove(LogSourceDefinition.KIND, project, id);
@@ -119,9 +119,7 @@ public final class LogSourceSupervisor {
      * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
      */
     LogSourceDefinition find(String project, String id) {
-        return catalogue
-                .find(LogSourceDefinition.KIND, catalogue.project(project).id(), id)
-                .orElseThrow(() -> notFound(id));
+        return catalogue.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }
 
     static SynapException notFound(String id) {
@@ -185,14 +183,8 @@ public final class LogSourceSupervisor {
     }
 
     private void put(LogSourceDefinition source) {
-        var _ = catalogue.exclusively(() -> {
-            catalogue.put(
-                    LogSourceDefinition.KIND,
-                    catalogue.project(source.project()).id(),
-                    source.id(),
-                    source);
-            return source;
-        });
+        catalogue.addToProject(
+                source.project(), () -> catalogue.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
     }
 
     private void checkCount(LogSourceDefinition source) {
@@ -211,10 +203,7 @@ public final class LogSourceSupervisor {
         return started
                 && source.enabled()
                 && !source.type().equals(LogSourceDefinition.PUSH)
-                && catalogue
-                        .find(MetadataStore.PROJECTS, source.project(), "")
-                        .filter(project -> project.deletedMillis() == 0)
-                        .isPresent();
+                && catalogue.isPresent(source.project());
     }
 
     private void keepRunning(LogSourceDefinition source) {
