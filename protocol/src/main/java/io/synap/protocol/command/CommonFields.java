@@ -19,7 +19,9 @@ public final class CommonFields {
     public static final Field WAIT_MS =
             integer("wait_ms", "How long to wait if there is nothing yet; at most limits.wait_millis_max.");
 
-    public static final Field CREDIT = integer("credit", "How many events the server may send.");
+    public static final Field SUBSCRIPTION = string("subscription", "The id of the subscription.");
+    public static final Field CREDIT =
+            integer("credit", "How many events the server may send.").range(0, Integer.MAX_VALUE);
 
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
     public static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")
@@ -31,7 +33,7 @@ public final class CommonFields {
     public static final Field PAGE_LIMIT = integer("limit", "The most items of this page.");
     public static final Field NEXT_CURSOR =
             CURSOR.about("The cursor for the next page; null on the last one.").orNull();
-    public static final Field TOTAL = integer("total", "The number of items on all pages.");
+    private static final Field TOTAL = integer("total", "The number of items on all pages.");
     public static final FieldSchema PAGE =
             FieldSchema.type("Page", PAGE_LIMIT, NEXT_CURSOR.optional(), TOTAL.optional());
     public static final Field PAGE_METADATA = field("metadata", PAGE, "The position of this page.");

@@ -1,13 +1,6 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.ORDER;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.WAS_DELETED;
-import static io.synap.protocol.command.CommandTrait.SLOW;
-import static io.synap.protocol.command.CommandTrait.WAITS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -18,66 +11,43 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.logs.descriptor.LogFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of request snapshots and their replay. Immutable. */
 public final class ReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
-    private static final Field SERVICE =
-            string("service", "As in the record of the request.").orNull();
-    private static final Field REQUEST_ID =
-            string("request_id", "As in the record of the request.").orNull();
-    private static final Field CORRELATION_ID =
-            string("correlation_id", "As in the record of the request.").orNull();
-    private static final Field CAUSATION_ID =
-            string("causation_id", "As in the record of the request.").orNull();
-    private static final Field TRACE_ID =
-            string("trace_id", "As in the record of the request.").orNull();
-    private static final Field SPAN_ID =
-            string("span_id", "As in the record of the request.").orNull();
-    private static final Field PARENT_SPAN_ID =
-            string("parent_span_id", "As in the record of the request.").orNull();
-    private static final Field USER =
-            string("user", "As in the record of the request.").orNull();
-    private static final Field VERSION =
-            string("version", "As in the record of the request.").orNull();
-    private static final Field STAGE =
-            string("stage", "As in the record of the request.").orNull();
-    private static final Field IP =
-            string("ip", "As in the record of the request.").orNull();
     private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is cut.");
     public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
-            field("status", anyOf(STRING, INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
-    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.");
+            field("status", anyOf(STRING, JsonType.INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
+    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.")
+            .range(0, Integer.MAX_VALUE);
     public static final Field SAMPLE =
             number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
-    public static final Field QUERY = any("query", "Only snapshots with this value.");
-    public static final Field BODY = any("body", "Only snapshots with this value.");
-    public static final Field PATH = any("path", "Only snapshots with this value.");
+    public static final Field QUERY = filter("query");
+    public static final Field BODY = filter("body");
+    public static final Field PATH = filter("path");
     public static final Field ORDER_BY = string("order_by", "The field by which the snapshots are ordered.");
     public static final Field TARGET = string(
             "target",
             "A base URL whose host is in replay.allowed_hosts. That of a project is the default of its replays; empty"
                     + " for none.");
-    public static final Field HEADERS = map("headers", ANY, "Sets headers, and removes those that are null.");
+    public static final Field HEADERS = map("headers", JsonType.ANY, "Sets headers, and removes those that are null.");
     public static final Field BODY_ENCODING =
             string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
     public static final Field REDACTED = string(
@@ -87,6 +57,18 @@ public final class ReplayDescriptors {
     public static final Field IGNORE =
             array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
 
+    private static final FieldSchema REQUEST_CONTEXT = FieldSchema.of(
+            recorded("service"),
+            recorded("request_id"),
+            recorded("correlation_id"),
+            recorded("causation_id"),
+            recorded("trace_id"),
+            recorded("span_id"),
+            recorded("parent_span_id"),
+            recorded("user"),
+            recorded("version"),
+            recorded("stage"),
+            recorded("ip"));
     private static final FieldSchema SNAPSHOT_HEADER = FieldSchema.of(
             ID,
             PROJECT,
@@ -94,22 +76,8 @@ public final class ReplayDescriptors {
             REPLAY_METHOD,
             string("endpoint", "The template of its route."),
             RequestRecordDescriptors.REQUEST_OUTCOME);
-    private static final FieldSchema REQUEST_SNAPSHOT_TYPE = type(
-            "RequestSnapshot",
-            SNAPSHOT_HEADER,
-            SERVICE,
-            REQUEST_ID,
-            CORRELATION_ID,
-            CAUSATION_ID,
-            TRACE_ID,
-            SPAN_ID,
-            PARENT_SPAN_ID,
-            USER,
-            VERSION,
-            STAGE,
-            IP,
-            RequestRecordDescriptors.GEO,
-            TRUNCATED);
+    private static final FieldSchema REQUEST_SNAPSHOT_TYPE =
+            type("RequestSnapshot", SNAPSHOT_HEADER, REQUEST_CONTEXT, RequestRecordDescriptors.GEO, TRUNCATED);
     private static final FieldSchema RESPONSE_DIFFERENCE_TYPE = type(
             "ResponseDifference",
             string("path", "A JSON pointer."),
@@ -125,7 +93,7 @@ public final class ReplayDescriptors {
                     "Whether the status, the media type, and the paths in JSON with their types are the same. False if"
                             + " a body is cut."),
             flag("same_values", "Whether the bodies were compared, and no value has changed."),
-            map("status", INTEGER, "The status, as recorded and as replayed."),
+            map("status", JsonType.INTEGER, "The status, as recorded and as replayed."),
             map("content_type", STRING, "The media type, as recorded and as replayed."),
             array(
                     "added",
@@ -176,60 +144,46 @@ public final class ReplayDescriptors {
             .takes(
                     optional(
                             PROJECT,
-                            any("id", "Only snapshots with this value."),
-                            any("time_ms", "Only snapshots with this value."),
-                            any("duration_ms", "Only snapshots with this value."),
-                            any("truncated", "Only snapshots with this value."),
+                            filter("id"),
+                            filter("time_ms"),
+                            filter("duration_ms"),
+                            filter("truncated"),
                             QUERY,
                             BODY,
-                            any("response_body", "Only snapshots with this value."),
-                            any("status", "Only snapshots with this value."),
-                            any("request_bytes", "Only snapshots with this value."),
-                            any("response_bytes", "Only snapshots with this value."),
-                            any("method", "Only snapshots with this value."),
-                            any("endpoint", "Only snapshots with this value."),
+                            filter("response_body"),
+                            filter("status"),
+                            filter("request_bytes"),
+                            filter("response_bytes"),
+                            filter("method"),
+                            filter("endpoint"),
                             PATH,
-                            any("service", "Only snapshots with this value."),
-                            any("request_id", "Only snapshots with this value."),
-                            any("correlation_id", "Only snapshots with this value."),
-                            any("trace_id", "Only snapshots with this value."),
-                            any("user", "Only snapshots with this value."),
-                            any("version", "Only snapshots with this value."),
-                            any("stage", "Only snapshots with this value."),
-                            any("ip", "Only snapshots with this value."),
-                            any("country", "Only snapshots with this value."),
-                            any("region", "Only snapshots with this value."),
-                            any("city", "Only snapshots with this value."),
-                            string(
-                                            "search",
-                                            "Only snapshots that contain all these words, also in their query and"
-                                                    + " their bodies.")
-                                    .range(0, 256),
+                            filter("service"),
+                            filter("request_id"),
+                            filter("correlation_id"),
+                            filter("trace_id"),
+                            filter("user"),
+                            filter("version"),
+                            filter("stage"),
+                            filter("ip"),
+                            filter("country"),
+                            filter("region"),
+                            filter("city"),
+                            ExtensionFields.SEARCH.about(
+                                    "Only snapshots that contain all these words, also in their query and"
+                                            + " their bodies."),
                             ORDER_BY,
-                            ORDER,
+                            ExtensionFields.ORDER,
                             RequestRecordDescriptors.LIMIT,
-                            integer("offset", "The number of snapshots to skip.")
-                                    .range(0, 10_000),
-                            CURSOR),
-                    FILTER_OPERATORS)
+                            ExtensionFields.OFFSET.about("The number of snapshots to skip."),
+                            ExtensionFields.CURSOR),
+                    ExtensionCommands.FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
-            .at(get("/api/v1/replay"));
+            .at(Route.get("/api/v1/replay"));
     public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
             .takes(ID)
             .answers(
                     SNAPSHOT_HEADER,
-                    optional(
-                            SERVICE,
-                            REQUEST_ID,
-                            CORRELATION_ID,
-                            CAUSATION_ID,
-                            TRACE_ID,
-                            SPAN_ID,
-                            PARENT_SPAN_ID,
-                            USER,
-                            VERSION,
-                            STAGE,
-                            IP),
+                    optional(REQUEST_CONTEXT),
                     RequestRecordDescriptors.GEO,
                     TRUNCATED,
                     string("query", "The query, without the question mark."),
@@ -238,15 +192,15 @@ public final class ReplayDescriptors {
                     flag("body_truncated", "Whether the real body was longer."),
                     flag("body_binary", "Whether the body is left out, because it is no text."),
                     RESPONSE)
-            .at(get("/api/v1/replay/{id}"));
+            .at(Route.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
-            .answers(ID, WAS_DELETED)
-            .at(delete("/api/v1/replay/{id}"));
+            .answers(ID, LogFields.WAS_DELETED)
+            .at(Route.delete("/api/v1/replay/{id}"));
     public static final CommandSpec SEND = ALL.write(
                     "replay.send", "Sends a snapshot to a target, and compares the responses.")
             .on(PermissionDomain.REPLAY)
-            .with(SLOW, WAITS)
+            .with(CommandTrait.SLOW, CommandTrait.WAITS)
             .takes(
                     ID,
                     optional(
@@ -273,16 +227,24 @@ public final class ReplayDescriptors {
                             STRING,
                             "The headers and parameters that were left out because of their placeholders."),
                     field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
-            .at(post("/api/v1/replay/{id}/replay"));
+            .at(Route.post("/api/v1/replay/{id}/replay"));
     public static final CommandSpec GET_SETTINGS = SCOPED.read(
                     "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(get(PROJECT_PATH + "/replay"));
+            .at(Route.get(ExtensionCommands.PROJECT_PATH + "/replay"));
     public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
                     "replay.configure", "Changes those settings of a project's snapshots that are given.")
             .takes(optional(RULES, TARGET, IGNORE))
             .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
-            .at(put(PROJECT_PATH + "/replay"));
+            .at(Route.put(ExtensionCommands.PROJECT_PATH + "/replay"));
 
     private ReplayDescriptors() {}
+
+    private static Field recorded(String name) {
+        return string(name, "As in the record of the request.").orNull();
+    }
+
+    private static Field filter(String name) {
+        return any(name, "Only snapshots with this value.");
+    }
 }

@@ -1,14 +1,9 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.FILTER_OPERATORS;
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionCommands.inBothScopes;
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.ORDER;
+import static io.synap.extension.command.ExtensionCommands.shipperRoute;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.COUNT;
-import static io.synap.logs.descriptor.LogFields.ERRORS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -16,10 +11,9 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionFields;
 import io.synap.logs.descriptor.LogFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -84,15 +78,13 @@ public final class RequestRecordDescriptors {
             .answers(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
-                    ERRORS)
-            .at(post(PROJECT_PATH + "/requests").body(Route.Body.BYTES));
+                    LogFields.ERRORS)
+            .at(Route.post(ExtensionCommands.PROJECT_PATH + "/requests").body(Route.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(
             ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
                     .unnamed()
                     .takes(optional(PROJECT)),
-            post("/v1/traces")
-                    .body(Route.Body.BYTES)
-                    .answersAs("application/json", "application/x-protobuf", "text/plain"),
+            shipperRoute("/v1/traces"),
             "/otlp/v1/traces");
     public static final CommandSpec LIST_REQUESTS = ALL.read(
                     "monitor.list_requests", "Lists the records of requests, the newest first.")
@@ -100,7 +92,7 @@ public final class RequestRecordDescriptors {
                     optional(PROJECT),
                     filters(FROM, TO),
                     optional(
-                            COUNT,
+                            LogFields.COUNT,
                             any("time_ms", "Only records with this value."),
                             any("method", "Only records with this value."),
                             any("endpoint", "Only records with this value."),
@@ -122,16 +114,15 @@ public final class RequestRecordDescriptors {
                             any("country", "Only records with this value."),
                             any("city", "Only records with this value."),
                             any("geo_source", "Only records with this value."),
-                            string("search", "Only records that contain all these words.")
-                                    .range(0, 256),
+                            ExtensionFields.SEARCH.about("Only records that contain all these words."),
                             string("order_by", "Only received_ms."),
-                            ORDER,
+                            ExtensionFields.ORDER,
                             LIMIT,
-                            integer("offset", "The number of records to skip.").range(0, 10_000),
-                            CURSOR),
-                    FILTER_OPERATORS)
+                            ExtensionFields.OFFSET.about("The number of records to skip."),
+                            ExtensionFields.CURSOR),
+                    ExtensionCommands.FILTER_OPERATORS)
             .answers(LogFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
-            .at(get("/api/v1/monitor/requests"));
+            .at(Route.get("/api/v1/monitor/requests"));
 
     private RequestRecordDescriptors() {}
 }

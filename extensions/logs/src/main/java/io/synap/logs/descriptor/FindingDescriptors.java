@@ -3,18 +3,9 @@ package io.synap.logs.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
-import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.extension.command.ExtensionFields.SEARCH;
 import static io.synap.logs.descriptor.LogFields.LEVEL;
-import static io.synap.logs.descriptor.LogFields.MESSAGE;
-import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.PATTERN_ID;
-import static io.synap.logs.descriptor.LogFields.RECORD_FILTERS;
-import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.logs.descriptor.LogFields.SEARCH;
-import static io.synap.logs.descriptor.LogFields.SOURCE;
-import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.TIME_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -27,29 +18,25 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.Route;
+import java.time.Duration;
 
 /** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
 public final class FindingDescriptors {
     private static final Field SCORE =
             number("score", "The evidence as a multiple of what the sensitivity demands; at least 1.");
     private static final Field EXPLANATION = string("explanation", "The reason, in words.");
-    private static final Field FINDING_LEVEL = string("level", "The most severe level of the pattern or the source.")
-            .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
+    private static final Field FINDING_LEVEL = LEVEL.about("The most severe level of the pattern or the source.");
     private static final Field FINDING_TEMPLATE =
             string("template", "The template of the pattern.").orNull();
     private static final Field FINDING_SOURCE =
             string("source", "The source, if all its records have the same.").orNull();
-    static final Field P50_MS = number("p50_ms", "A percentile, within 1 %.");
-    static final Field P95_MS = number("p95_ms", "A percentile, within 1 %.");
-    static final Field P99_MS = number("p99_ms", "A percentile, within 1 %.");
     private static final Field RECORDS = integer("records", "The number of its records.");
     public static final Field FINDING_LIMIT =
             integer("limit", "The most bottlenecks; 20 by default.").range(1, 500);
@@ -60,10 +47,10 @@ public final class FindingDescriptors {
     public static final Field WINDOW_MS = integer(
                     "window_ms",
                     "Counts are compared in windows of at least this length. By default the range decides.")
-            .range(1000, 86_400_000);
+            .range(1000, Duration.ofDays(1));
     public static final Field HISTORY_MS = integer(
                     "history_ms", "The time before from that serves as the baseline; 28 days by default.")
-            .range(0, 31_622_400_000L);
+            .range(0, Duration.ofDays(366));
     public static final Field SESSION =
             string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
     public static final Field LIMIT = integer("limit", "The most findings, pairs or entries; 100 by default.")
@@ -78,8 +65,6 @@ public final class FindingDescriptors {
     public static final Field FINDING_TO = field("to", anyOf(STRING, INTEGER), "Only entries before this time.");
     private static final Field TOTAL = integer("total", "The number of results, with those beyond the limit.");
     private static final Field FINDING_RECORDS = integer("records", "The number of records that were read.");
-    private static final Field PARTIAL = flag("partial", "Whether a limit of time or memory has left something out.");
-    private static final Field LIMITS_REACHED = array("limits_reached", STRING, "What was left out, as sentences.");
     public static final Field PROJECTS =
             array("projects", STRING, "Up to 8 further projects. The caller must be allowed to read each.");
     public static final Field BY =
@@ -95,7 +80,7 @@ public final class FindingDescriptors {
     public static final Field APPLY_SKEW = flag("apply_skew", "Correct all times by the estimated skews.");
     public static final Field SKEW_MAX_MS = integer(
                     "skew_max_ms", "The largest skew that is sought without shared ids; 600,000 by default.")
-            .range(1000, 172_800_000);
+            .range(1000, Duration.ofDays(2));
     public static final Field ID_ATTRIBUTE =
             string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
     public static final Field BUCKETS =
@@ -119,6 +104,13 @@ public final class FindingDescriptors {
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
             array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."));
+    static final FieldSchema PERCENTILES = FieldSchema.of(
+            number("p50_ms", "A percentile, within 1 %."),
+            number("p95_ms", "A percentile, within 1 %."),
+            number("p99_ms", "A percentile, within 1 %."));
+    private static final FieldSchema COMPLETENESS = FieldSchema.of(
+            flag("partial", "Whether a limit of time or memory has left something out."),
+            array("limits_reached", STRING, "What was left out, as sentences."));
     private static final FieldSchema TREND_TYPE = type(
             "Trend",
             string("direction", "It is unknown with fewer than 8 steps of time.")
@@ -126,20 +118,18 @@ public final class FindingDescriptors {
             number("factor", "From the first step to the last, along the trend."));
     private static final FieldSchema CHANGE_POINT_TYPE = type(
             "ChangePoint",
-            TIME_MS,
+            LogFields.TIME_MS,
             number("before_ms", "The geometric mean before or after the change."),
             number("after_ms", "The geometric mean before or after the change."));
     private static final FieldSchema BOTTLENECK_TYPE = type(
             "Bottleneck",
             PATTERN_ID,
-            TEMPLATE,
-            NAME,
-            ENTRY_COUNT,
+            LogFields.TEMPLATE,
+            LogFields.NAME,
+            LogFields.ENTRY_COUNT,
             number("total_ms", "The sum of the durations."),
             number("share", "The total as a share of that of all durations."),
-            P50_MS,
-            P95_MS,
-            P99_MS,
+            PERCENTILES,
             number("max_ms", "The longest duration."),
             field("trend", TREND_TYPE, "How it develops."),
             array("change_points", CHANGE_POINT_TYPE, "Where its level changes."));
@@ -173,16 +163,16 @@ public final class FindingDescriptors {
             integer("time_ms", "Its time on the timeline."),
             integer("logged_ms", "Its time by the clock of its source."),
             PROJECT,
-            SOURCE,
+            LogFields.SOURCE,
             string("record_id", "The id of the record."),
             LEVEL,
             PATTERN_ID,
-            MESSAGE,
+            LogFields.MESSAGE,
             integer("count", "The number of records of its pattern that it stands for."));
     private static final FieldSchema TIMELINE_SOURCE_TYPE = type(
             "TimelineSource",
             PROJECT,
-            SOURCE,
+            LogFields.SOURCE,
             string("name", "The name of the file.").orNull(),
             RECORDS,
             integer("first_ms", "The times of its first and its last record on the timeline."),
@@ -193,7 +183,7 @@ public final class FindingDescriptors {
     static final Field BOTTLENECKS =
             array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
     static final FieldSchema BODY_FILTERS =
-            optional(ID, LogFields.SEARCHABLE, SEARCH).withFilters();
+            optional(LogFields.ID, LogFields.SEARCHABLE, SEARCH).withFilters();
     private static final FieldSchema SCAN_OPTIONS =
             FieldSchema.of(optional(LIMIT, TIMEOUT_MS, FINDING_FROM, FINDING_TO), BODY_FILTERS);
     private static final FieldSchema CORRELATION_OPTIONS =
@@ -203,14 +193,13 @@ public final class FindingDescriptors {
             TOTAL,
             FINDING_RECORDS,
             integer("compared", "The number of patterns, sources or projects that were compared."),
-            PARTIAL,
-            LIMITS_REACHED);
+            COMPLETENESS);
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
 
     public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
                     "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
-            .takes(optional(FINDING_LIMIT), RECORD_SELECTION)
+            .takes(optional(FINDING_LIMIT), LogFields.RECORD_SELECTION)
             .answers(
                     BOTTLENECKS,
                     integer("series", "How many there are, also beyond the limit."),
@@ -218,7 +207,7 @@ public final class FindingDescriptors {
                             "omitted_durations",
                             "Durations that were not counted, because there were more than 500 series."),
                     flag("timed_out", "Whether the reading has stopped after 10 seconds."))
-            .at(get(PROJECT_PATH + "/bottlenecks"));
+            .at(Route.get(PROJECT_PATH + "/bottlenecks"));
     public static final CommandSpec FIND_ANOMALIES = ALL.read(
                     "logs.find_anomalies", "Finds what is unusual in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
@@ -228,23 +217,22 @@ public final class FindingDescriptors {
                     map("kinds", INTEGER, "The number of findings of each kind."),
                     FINDING_RECORDS,
                     integer("window_ms", "The length of the windows in which counts were compared."),
-                    PARTIAL,
-                    LIMITS_REACHED)
-            .at(post(PROJECT_PATH + "/anomalies"));
+                    COMPLETENESS)
+            .at(Route.post(PROJECT_PATH + "/anomalies"));
     public static final CommandSpec FIND_CORRELATIONS = ALL.read(
                     "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
             .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
             .answers(CORRELATION_RESULT)
-            .at(post(PROJECT_PATH + "/correlations"));
+            .at(Route.post(PROJECT_PATH + "/correlations"));
     public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
                     "logs.find_error_correlations", "Finds what comes before and after errors.")
             .takes(
                     CORRELATION_OPTIONS,
                     optional(LIMIT, TIMEOUT_MS),
-                    filters(FINDING_FROM, FINDING_TO, ID),
-                    RECORD_FILTERS)
+                    filters(FINDING_FROM, FINDING_TO, LogFields.ID),
+                    LogFields.RECORD_FILTERS)
             .answers(CORRELATION_RESULT)
-            .at(get(PROJECT_PATH + "/error-correlations"));
+            .at(Route.get(PROJECT_PATH + "/error-correlations"));
     public static final CommandSpec MULTI_LOG = ALL.read(
                     "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
             .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
@@ -254,9 +242,8 @@ public final class FindingDescriptors {
                     flag("skew_applied", "Whether the times are corrected."),
                     array("sources", TIMELINE_SOURCE_TYPE, "The sources and files, the reference first."),
                     array("entries", TIMELINE_ENTRY_TYPE, "The important entries of all, in the order of time."),
-                    PARTIAL,
-                    LIMITS_REACHED)
-            .at(post(PROJECT_PATH + "/multi-log"));
+                    COMPLETENESS)
+            .at(Route.post(PROJECT_PATH + "/multi-log"));
 
     private FindingDescriptors() {}
 }

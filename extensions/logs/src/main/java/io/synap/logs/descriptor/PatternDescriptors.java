@@ -3,13 +3,9 @@ package io.synap.logs.descriptor;
 import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
 import static io.synap.extension.command.ExtensionCommands.filters;
 import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
-import static io.synap.logs.descriptor.LogFields.CLASS_EVIDENCE_TYPE;
 import static io.synap.logs.descriptor.LogFields.ENTRY_COUNT;
 import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.NAME;
 import static io.synap.logs.descriptor.LogFields.TEMPLATE;
-import static io.synap.logs.descriptor.LogFields.TIME_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -19,43 +15,28 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.NULL;
-import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.patch;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.extension.command.ExtensionCommands;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.Route;
 
 /** The commands and fields of patterns. Immutable. */
 public final class PatternDescriptors {
-    private static final Field FIRST_SEEN_MS =
-            integer("first_seen_ms", "The time of its first entry.").orNull();
-    private static final Field LAST_SEEN_MS =
-            integer("last_seen_ms", "The time of its last entry.").orNull();
-    private static final Field PATTERN_SEVERITY = string("severity", "The most severe level of its entries.")
-            .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
-    static final Field LEVELS = map("levels", INTEGER, "The number of entries of each level.");
+    private static final Field PATTERN_SEVERITY =
+            LogFields.LEVEL.named("severity").about("The most severe level of its entries.");
+    static final Field LEVELS = map("levels", JsonType.INTEGER, "The number of entries of each level.");
     public static final Field IGNORED = flag("ignored", "Whether lists hide the pattern.");
-    private static final Field MERGED = flag("merged", "Whether a user has merged it.");
-    private static final Field SPLIT_VARIABLE =
-            integer("split_variable", "The variable at which it is split.").orNull();
-    private static final Field SPLIT_FROM =
-            string("split_from", "The pattern whose split has made it.").orNull();
     static final Field START_MS = integer("start_ms", "The start of the interval.");
     static final Field WIDTH_MS = integer("width_ms", "The length of the interval.");
     static final Field DISTINCT = integer("distinct", "The number of different values.");
     static final Field SUMMARY_CATEGORY = string("category", "The kind of cause; none if the pattern reports no error.")
             .oneOf("none", "code", "infrastructure", "configuration", "external");
-    private static final Field CLASS_SEVERITY =
-            string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical");
     static final Field CONFIDENCE =
             number("confidence", "The share of the evidence that is for the category, from 0 to 1.");
     public static final Field QUESTION = string("question", "What to look for, in any words.");
@@ -63,28 +44,36 @@ public final class PatternDescriptors {
             integer("limit", "The most patterns; 10 by default.").range(1, 200);
     private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
     public static final Field IDS =
-            array("ids", STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
+            array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
     public static final Field VARIABLE = integer(
                     "variable",
                     "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
             .atLeast(1);
 
+    private static final FieldSchema EDITS = FieldSchema.of(
+            IGNORED,
+            flag("merged", "Whether a user has merged it."),
+            integer("split_variable", "The variable at which it is split.").orNull(),
+            string("split_from", "The pattern whose split has made it.").orNull());
+    private static final FieldSchema OCCURRENCES = FieldSchema.of(
+            ENTRY_COUNT,
+            integer("first_seen_ms", "The time of its first entry.").orNull(),
+            integer("last_seen_ms", "The time of its last entry.").orNull());
+    private static final FieldSchema CLASSIFICATION = FieldSchema.of(
+            SUMMARY_CATEGORY,
+            string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
+            CONFIDENCE);
     private static final FieldSchema PATTERN_HEADER = FieldSchema.of(
             ID,
             TEMPLATE,
             string("name", "The name that a user has given it.").orNull(),
-            ENTRY_COUNT,
-            FIRST_SEEN_MS,
-            LAST_SEEN_MS,
+            OCCURRENCES,
             PATTERN_SEVERITY,
             LEVELS,
-            IGNORED,
-            MERGED,
-            SPLIT_VARIABLE,
-            SPLIT_FROM);
+            EDITS);
     private static final FieldSchema PATTERN_BUCKET_TYPE = type("PatternBucket", START_MS, WIDTH_MS, ENTRY_COUNT);
     private static final FieldSchema PATTERN_EXAMPLE_TYPE =
-            type("PatternExample", TIME_MS, string("text", "The entry as it was received."));
+            type("PatternExample", LogFields.TIME_MS, string("text", "The entry as it was received."));
     static final FieldSchema VALUE_COUNT_TYPE = type("ValueCount", string("value", "The value."), ENTRY_COUNT);
     private static final FieldSchema VALUE_NUMBERS_TYPE = type(
             "ValueNumbers",
@@ -108,7 +97,7 @@ public final class PatternDescriptors {
             array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
     private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
     static final Field EVIDENCE =
-            array("evidence", CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
+            array("evidence", LogFields.CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
     private static final FieldSchema PATTERN_TYPE = type(
             "Pattern",
             PATTERN_HEADER,
@@ -116,10 +105,8 @@ public final class PatternDescriptors {
             array("examples", PATTERN_EXAMPLE_TYPE, "Its first entry, and two later ones."),
             VARIABLES,
             array("parts", PATTERN_PART_TYPE, "The patterns of which a merged one consists."),
-            array("former_ids", STRING, "The ids of the patterns that were merged into it."),
-            SUMMARY_CATEGORY,
-            CLASS_SEVERITY,
-            CONFIDENCE,
+            array("former_ids", JsonType.STRING, "The ids of the patterns that were merged into it."),
+            CLASSIFICATION,
             EVIDENCE);
     private static final FieldSchema PATTERN_MATCH_TYPE = type(
             "PatternMatch",
@@ -136,8 +123,7 @@ public final class PatternDescriptors {
             number(
                     "similarity",
                     "Of its vector and that of the question: at most 1, and 0 if they have nothing in common."));
-    private static final FieldSchema PATTERN_SUMMARY_TYPE =
-            type("PatternSummary", PATTERN_HEADER, SUMMARY_CATEGORY, CLASS_SEVERITY, CONFIDENCE);
+    private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
 
     public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
 
@@ -151,7 +137,7 @@ public final class PatternDescriptors {
                     integer("patterns", "The number of patterns that were searched."),
                     integer("patterns_without_vector", "How many of them could only be found by their words."),
                     flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
-            .at(get(PROJECT_PATH + "/pattern-search"));
+            .at(Route.get(PROJECT_PATH + "/pattern-search"));
     public static final CommandSpec LIST_PATTERNS = ALL.read(
                     "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
             .takes(
@@ -159,54 +145,47 @@ public final class PatternDescriptors {
                     filters(
                             ID,
                             TEMPLATE,
-                            NAME,
-                            ENTRY_COUNT,
-                            FIRST_SEEN_MS,
-                            LAST_SEEN_MS,
+                            LogFields.NAME,
+                            OCCURRENCES,
                             string(
                                     "severity",
                                     "The most severe level; or low, medium, high or critical for the classified"
                                             + " severity."),
-                            IGNORED,
-                            MERGED,
-                            SPLIT_VARIABLE,
-                            SPLIT_FROM,
-                            SUMMARY_CATEGORY,
-                            CLASS_SEVERITY,
-                            CONFIDENCE),
-                    LIST_OPTIONS)
+                            EDITS,
+                            CLASSIFICATION),
+                    LogFields.LIST_OPTIONS)
             .answers(LogFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
-            .at(get(PROJECT_PATH + "/patterns"));
+            .at(Route.get(PROJECT_PATH + "/patterns"));
     public static final CommandSpec GET_PATTERN = ALL.read(
                     "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
             .takes(ID)
             .answers(PATTERN_TYPE)
-            .at(get(PROJECT_PATH + "/patterns/{id}"));
+            .at(Route.get(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec UPDATE_PATTERN = ALL.configure(
                     "logs.update_pattern", "Names a pattern, or hides it from lists.")
-            .takes(ID, optional(NAME, IGNORED))
+            .takes(ID, optional(LogFields.NAME, IGNORED))
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(patch(PROJECT_PATH + "/patterns/{id}"));
+            .at(Route.patch(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec MERGE_PATTERNS = ALL.configure(
                     "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
             .takes(IDS)
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(post(PROJECT_PATH + "/patterns/merge"));
+            .at(Route.post(PROJECT_PATH + "/patterns/merge"));
     public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
                     "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
             .takes(ID, optional(VARIABLE))
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(post(PROJECT_PATH + "/patterns/{id}/split"));
+            .at(Route.post(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec UNDO_SPLIT = ALL.configure(
                     "logs.undo_split", "Joins the patterns that a split at a variable has made.")
             .takes(ID)
             .answers(APPLIED, optional(PATTERN_TYPE))
-            .at(delete(PROJECT_PATH + "/patterns/{id}/split"));
+            .at(Route.delete(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec REMINE = ALL.configure(
                     "logs.remine", "Finds and counts the patterns again, from the retained records.")
             .answers(APPLIED)
-            .at(post(PROJECT_PATH + "/patterns/remine"));
+            .at(Route.post(PROJECT_PATH + "/patterns/remine"));
 
     private PatternDescriptors() {}
 }

@@ -10,11 +10,6 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.patch;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandFlag;
@@ -38,7 +33,7 @@ public final class AccountDescriptors {
     static final Field USERNAME = string("username", "The name of the user.");
     static final Field EXPIRES_IN_SECONDS =
             integer("expires_in_seconds", "The seconds until it expires.").atLeast(1);
-    static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
+    private static final Field ROLES = array("roles", STRING, "The names of the user's roles.");
     static final Field IS_ADMIN = flag("is_admin", "Whether the user may do everything.");
     static final Field ENABLED = flag("enabled", "Whether it can be used to log in.");
     static final Field RESOURCE = string(
@@ -54,21 +49,21 @@ public final class AccountDescriptors {
     static final Field NAME = string("name", "Its name.");
     static final Field ALLOWED_IPS =
             array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
-    static final Field ID = string("id", "The id of the API key.");
+    private static final Field ID = string("id", "The id of the API key.");
     static final Field ROLE = string("role", "The name of a role.");
 
     // Members of results.
-    static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
-    static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.");
+    private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
+    private static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.");
 
     // Objects, and groups of fields.
     private static final FieldSchema GRANT = type("Grant", RESOURCE, optional(ACTION, ACTIONS));
     static final Field PERMISSIONS = array("permissions", GRANT, "What is allowed.");
-    static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
+    private static final FieldSchema DONE = FieldSchema.of(SUCCESS, MESSAGE);
     private static final FieldSchema PERMISSION = type("Permission", RESOURCE, ACTION);
     private static final Field USER_PERMISSIONS = array("permissions", PERMISSION, "What is allowed.");
-    static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
-    static final FieldSchema API_KEY = type(
+    private static final FieldSchema USER_INFO = type("User", USERNAME, ROLES, IS_ADMIN, ENABLED, USER_PERMISSIONS);
+    private static final FieldSchema API_KEY = type(
             "ApiKey",
             ID,
             NAME,
@@ -80,31 +75,32 @@ public final class AccountDescriptors {
             optional(
                     string("expires_at", "The time of its expiry, in ISO 8601.").orNull(),
                     string("key", "The secret. It is shown only once.")));
-    static final FieldSchema ROLE_INFO = type(
+    private static final FieldSchema ROLE_INFO = type(
             "Role",
             NAME,
             USER_PERMISSIONS,
             flag("built_in", "Whether the role belongs to the server, and cannot be changed."));
 
     // These routes have handlers of their own.
-    static final Route PASSWORD_ROUTE = post("/auth/users/{username}/password").compatible();
+    static final Route PASSWORD_ROUTE =
+            Route.post("/auth/users/{username}/password").compatible();
 
-    static final Route ENABLE_ROUTE = post("/auth/users/{username}/enable")
+    static final Route ENABLE_ROUTE = Route.post("/auth/users/{username}/enable")
             .compatible()
             .about("Enables a user.")
             .reads(FieldSchema.NONE);
 
-    static final Route DISABLE_ROUTE = post("/auth/users/{username}/disable")
+    static final Route DISABLE_ROUTE = Route.post("/auth/users/{username}/disable")
             .compatible()
             .about("Disables a user, also on open connections.")
             .reads(FieldSchema.NONE);
 
-    static final Route ADD_ROLE_ROUTE = post("/auth/users/{username}/roles")
+    static final Route ADD_ROLE_ROUTE = Route.post("/auth/users/{username}/roles")
             .compatible()
             .about("Gives a user one more role.")
             .reads(ROLE);
 
-    static final Route REMOVE_ROLE_ROUTE = delete("/auth/users/{username}/roles/{role}")
+    static final Route REMOVE_ROLE_ROUTE = Route.delete("/auth/users/{username}/roles/{role}")
             .compatible()
             .about("Takes a role from a user.")
             .query(FieldSchema.NONE);
@@ -118,13 +114,13 @@ public final class AccountDescriptors {
             .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
-            .at(post("/auth/login").compatible());
+            .at(Route.post("/auth/login").compatible());
     static final CommandSpec AUTH_ME = command(
                     Permission.READ, "auth.me", "Returns who the client is and what it may do.")
             .answers(USER_INFO)
             .with(CommandTrait.SIGN_IN)
-            .at(get("/auth/me").compatible());
-    static final CommandSpec AUTH_PASSWORD_COMMAND = change(
+            .at(Route.get("/auth/me").compatible());
+    static final CommandSpec CHANGE_PASSWORD = change(
                     Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
             .answers(DONE)
@@ -134,39 +130,39 @@ public final class AccountDescriptors {
                     Permission.READ, "auth.token", "Returns a token for a user of an application.")
             .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
             .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
-            .at(post("/auth/tokens").compatible());
+            .at(Route.post("/auth/tokens").compatible());
     static final CommandSpec APIKEY_CREATE = change(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
             .answers(DONE, field("key", API_KEY, "The API key with its secret."))
             .retried(RetrySafety.NEVER)
-            .at(post("/auth/keys").compatible());
+            .at(Route.post("/auth/keys").compatible());
     static final CommandSpec APIKEY_LIST = command(
                     Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
             .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
-            .at(get("/auth/keys").compatible());
+            .at(Route.get("/auth/keys").compatible());
     static final CommandSpec APIKEY_REMOVE = change(Permission.READ, "apikey.remove", "Removes an API key.")
             .takes(ID)
             .answers(DONE)
             .retried(RetrySafety.NEVER)
-            .at(delete("/auth/keys/{id}").compatible());
+            .at(Route.delete("/auth/keys/{id}").compatible());
     static final CommandSpec USER_CREATE = change(Permission.ADMIN, "user.create", "Creates a user.")
             .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
             .answers(DONE)
-            .at(post("/auth/users").compatible());
+            .at(Route.post("/auth/users").compatible());
     static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
             .answers(SUCCESS, array("users", USER_INFO, "The users."))
-            .at(get("/auth/users").compatible());
+            .at(Route.get("/auth/users").compatible());
     static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
             .takes(USERNAME)
             .answers(USER_INFO)
-            .at(get("/auth/users/{username}").compatible());
+            .at(Route.get("/auth/users/{username}").compatible());
     static final CommandSpec USER_CHANGE = change(
                     Permission.ADMIN, "user.change", "Changes the rights of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
             .answers(DONE)
             .pathVariables(ROLE)
-            .at(patch("/auth/users/{username}").compatible())
+            .at(Route.patch("/auth/users/{username}").compatible())
             .at(ENABLE_ROUTE)
             .at(DISABLE_ROUTE)
             .at(ADD_ROLE_ROUTE)
@@ -174,18 +170,18 @@ public final class AccountDescriptors {
     static final CommandSpec USER_REMOVE = change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
             .answers(DONE)
-            .at(delete("/auth/users/{username}").compatible());
+            .at(Route.delete("/auth/users/{username}").compatible());
     static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
             .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
-            .at(get("/auth/roles").compatible());
+            .at(Route.get("/auth/roles").compatible());
     static final CommandSpec ROLE_SET = change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
             .takes(NAME, optional(PERMISSIONS))
             .answers(DONE)
-            .at(put("/auth/roles/{name}").compatible());
+            .at(Route.put("/auth/roles/{name}").compatible());
     static final CommandSpec ROLE_REMOVE = change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
             .answers(DONE)
-            .at(delete("/auth/roles/{name}").compatible());
+            .at(Route.delete("/auth/roles/{name}").compatible());
 
     private AccountDescriptors() {}
 

@@ -12,6 +12,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -20,7 +21,6 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.completion.RedriveStartListener;
 import java.util.Map;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
@@ -71,28 +71,13 @@ final class QueueDeadLetterHandlers {
         DeadLetterFilter filter =
                 dead ? DeadLetterFilter.of(arguments, store.commands().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
-        long cursor = cursor(arguments.textOrNull(CommonFields.CURSOR));
+        long cursor = ListPagination.position(arguments.textOrNull(CommonFields.CURSOR));
         // Reports an absent queue before the result begins.
         store.report();
         QueueMessagePageWriter list =
                 new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
         call.defer(list);
-    }
-
-    private static long cursor(@Nullable String text) {
-        if (text == null) {
-            return 0;
-        }
-        try {
-            long cursor = Long.parseLong(text);
-            if (cursor >= 0) {
-                return cursor;
-            }
-        } catch (NumberFormatException malformed) {
-            // The cursor is invalid, as a negative one is.
-        }
-        throw new SynapException(ErrorCode.INVALID_CURSOR);
     }
 
     /** Writes a message with its payload and its history. */
@@ -132,7 +117,7 @@ final class QueueDeadLetterHandlers {
         }
         OperationRequester by = call.checkedRequester();
         store.ensureLogCapacity(REDRIVE_BYTES);
-        OperationOutcome outcome = QueueServiceAdapter.checked(commands.redriveMatching(
+        OperationOutcome outcome = OperationOutcomes.checked(commands.redriveMatching(
                 store.queue,
                 filter.reason(),
                 error.set(filter.error()),
@@ -163,7 +148,7 @@ final class QueueDeadLetterHandlers {
     private void stopRedrive(CommandCall call) {
         store.readQueue(call);
         store.ensureLogCapacity(0);
-        OperationOutcome outcome = QueueServiceAdapter.checked(store.commands().endRedrive(store.queue));
+        OperationOutcome outcome = OperationOutcomes.checked(store.commands().endRedrive(store.queue));
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 

@@ -170,7 +170,7 @@ public final class PatternCommands {
     }
 
     private ExtensionReply split(ExtensionRequest request) {
-        int variable = (int) request.integer(VARIABLE, 0, 1, VARIABLE_MAX);
+        int variable = (int) request.integer(VARIABLE, 0, VARIABLE.min(), VARIABLE_MAX);
         return edit(
                 request, variable == 0 ? PatternEdit.undoMerge(id(request)) : PatternEdit.split(id(request), variable));
     }

@@ -34,8 +34,6 @@ public final class LogTicketCommands {
     /** Finding a ticket reads the whole room. */
     private static final int TICKETS_MAX = 1000;
 
-    private static final int TITLE_CHARS_MAX = 200;
-    private static final int DESCRIPTION_CHARS_MAX = 4000;
     private static final int PATTERNS_MAX = 10;
 
     private final LogProjectStore store;
@@ -75,11 +73,10 @@ public final class LogTicketCommands {
 
     private Ticket requested(ExtensionRequest request) {
         String title = request.text(TITLE).strip();
-        if (title.isEmpty() || title.length() > TITLE_CHARS_MAX || title.chars().anyMatch(Character::isISOControl)) {
-            throw ExtensionRequest.invalid(
-                    "title has 1 to " + TITLE_CHARS_MAX + " characters, and no control characters");
+        if (title.isEmpty() || title.length() > TITLE.max() || title.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid("title has 1 to " + TITLE.max() + " characters, and no control characters");
         }
-        String description = request.text(DESCRIPTION, "", DESCRIPTION_CHARS_MAX);
+        String description = request.text(DESCRIPTION, "", (int) DESCRIPTION.max());
         String random = "t" + UUID.randomUUID().toString().replace("-", "").substring(0, 12);
         long now = store.nowMillis();
         return new Ticket(

@@ -33,7 +33,6 @@ import java.util.stream.Stream;
 /** Creates, lists, revokes and opens share links. Thread-safe. */
 public final class ShareLinkCommands {
     private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
-    private static final int NAME_CHARS_MAX = 100;
 
     private final LogProjectStore store;
     private final LinkSettings settings;
@@ -88,7 +87,7 @@ public final class ShareLinkCommands {
         // The link would show what its creator may not see.
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
-        String name = request.name(NAME, NAME_CHARS_MAX);
+        String name = request.name(NAME, (int) NAME.max());
         long life = life(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);

@@ -14,7 +14,6 @@ import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +34,7 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             ExtensionRequest request,
             BiFunction<String, Integer, SemanticPatternSearch.Result> finder) {
         String mode = request.text(MODE, "text");
-        if (!Set.of("text", "meaning", "both").contains(mode)) {
+        if (!MODE.choices().contains(mode)) {
             throw ExtensionRequest.invalid("mode must be text, meaning or both");
         }
         int most = (int) request.integer(PATTERNS, PATTERNS_DEFAULT);

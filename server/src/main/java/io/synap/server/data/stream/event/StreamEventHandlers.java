@@ -4,12 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.IntegerArguments;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -38,7 +41,7 @@ public final class StreamEventHandlers {
     }
 
     private void publish(CommandCall call) {
-        JsonObjectReader fields = store.roomToPublish(call, given -> given.has("events"));
+        JsonObjectReader fields = store.roomToPublish(call, given -> given.has(StreamDescriptors.EVENTS));
         ResultEncoder out = call.out();
         String room = RoomIdentity.text(store.room.toArray());
         if (!fields.has(StreamDescriptors.EVENTS)) {
@@ -84,7 +87,7 @@ public final class StreamEventHandlers {
         }
         reject(query, "without correlation_id", "cursor");
         boolean back = query.flag(StreamDescriptors.REVERSE);
-        long wait = StreamServiceAdapter.waitMillis(query);
+        long wait = IntegerArguments.millis(query, CommonFields.WAIT_MS);
         if (back && wait > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
@@ -126,7 +129,7 @@ public final class StreamEventHandlers {
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
         store.requireLogCapacity(32);
         EventId id = store.with(room -> id(room, offset));
-        OperationOutcome outcome = StreamServiceAdapter.checked(store.commands().remove(store.room, List.of(id)));
+        OperationOutcome outcome = OperationOutcomes.checked(store.commands().remove(store.room, List.of(id)));
         if (outcome.number() == 0) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }

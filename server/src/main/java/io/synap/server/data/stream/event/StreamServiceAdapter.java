@@ -1,9 +1,9 @@
 package io.synap.server.data.stream.event;
 
+import static io.synap.server.core.dispatch.OperationOutcomes.checked;
+
 import io.synap.engine.StorageEngine;
-import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.command.CommonFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -129,15 +129,6 @@ public final class StreamServiceAdapter {
         return ListPagination.limit(arguments, defaultLimit, limits);
     }
 
-    /** How long a command waits for events, from the argument {@code wait_ms}. */
-    public static long waitMillis(RequestParameters arguments) {
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
-        if (wait < 0) {
-            throw JsonObjectReader.invalid("'wait_ms' is negative");
-        }
-        return wait;
-    }
-
     /** Maximum number of events in one request. */
     public int batchMax() {
         return Math.min(limits.batchMax(), StreamService.BATCH_MAX);
@@ -174,14 +165,6 @@ public final class StreamServiceAdapter {
         if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
             throw new LogFullException();
         }
-    }
-
-    public static OperationOutcome checked(OperationOutcome outcome) {
-        ErrorCode rejection = outcome.rejection();
-        if (rejection != null) {
-            throw new SynapException(rejection);
-        }
-        return outcome;
     }
 
     public boolean exists() {
