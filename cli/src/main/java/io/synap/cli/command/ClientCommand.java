@@ -33,6 +33,7 @@ public final class ClientCommand implements CommandNode {
     private final List<CliParameter<?>> parameters;
     private Consumer<UsageMessageSpec> usage = _ -> {};
     private Action action = _ -> ExitCodes.OK;
+    private String question = "";
 
     public ClientCommand(String name, String description, CliParameter<?>... parameters) {
         this.name = name;
@@ -77,10 +78,7 @@ public final class ClientCommand implements CommandNode {
     /** Asks the user for confirmation first. In the question {@code %s} is the first argument. */
     public ClientCommand confirm(String question) {
         parameters.add(ConfirmationPrompt.YES);
-        Action unconfirmed = action;
-        action = run -> ConfirmationPrompt.isConfirmed(run, question.formatted(run.firstArgument()))
-                ? unconfirmed.run(run)
-                : ExitCodes.NEGATIVE;
+        this.question = question;
         return this;
     }
 
@@ -108,7 +106,9 @@ public final class ClientCommand implements CommandNode {
     }
 
     int run(CliInvocation run) throws Exception {
-        return action.run(run);
+        boolean isConfirmed =
+                question.isEmpty() || ConfirmationPrompt.isConfirmed(run, question.formatted(run.firstArgument()));
+        return isConfirmed ? action.run(run) : ExitCodes.NEGATIVE;
     }
 
     @Override

@@ -22,7 +22,7 @@ public final class ConfirmationPrompt {
         if (run.has(YES)) {
             return true;
         }
-        if (!context.terminal().in() || !context.terminal().err()) {
+        if (!canAsk(run)) {
             throw new IllegalArgumentException("this cannot be undone; use --yes to confirm");
         }
         try {
@@ -33,6 +33,11 @@ public final class ConfirmationPrompt {
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /** Whether there is a terminal to ask on. */
+    public static boolean canAsk(CliInvocation run) {
+        return run.context().terminal().in() && run.context().terminal().err();
     }
 
     /** Reads one line and nothing after it. */

@@ -40,7 +40,8 @@ public final class ReplayCommands {
                         "List snapshots, the newest first.",
                         CliParameter.text("[PROJECT]", "project", ""),
                         CliParameter.text("--search WORDS", "search", "Only those with all these words."),
-                        CliParameter.fields("--filter NAME=VALUE", "", "Such as status__gte=500; can be repeated."))
+                        CliParameter.fields(
+                                "--filter NAME=VALUE", "filter", "Such as status__gte=500; can be repeated."))
                 .lists(
                         "replay.list",
                         new TableColumns("id")

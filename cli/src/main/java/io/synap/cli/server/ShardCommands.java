@@ -6,6 +6,7 @@ import io.synap.cli.command.CliHttpClient;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.command.CommandGroup;
+import io.synap.cli.command.ConfirmationPrompt;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.OutputObjectBuilder;
 import io.synap.client.error.RejectedException;
@@ -58,11 +59,19 @@ final class ShardCommands {
                         WITHOUT)
                 .runs(ShardCommands::rebalance);
         cluster.command("take-over", "Let a group serve the shards that are lost. They are empty then.", GROUP, LOST)
-                .confirm("Give up the data of all shards that no running group has, and let group %s serve them?")
-                .calls(
-                        "cluster.take_over",
-                        done(result ->
-                                "shards taken over: " + result.get("shards").integer()));
+                .with(ConfirmationPrompt.YES)
+                .runs(ShardCommands::takeOver);
+    }
+
+    /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
+    private static int takeOver(CliInvocation run) throws Exception {
+        String question = "Give up the data of all shards that no running group has, and let group %s serve them?";
+        if (ConfirmationPrompt.canAsk(run)
+                && !ConfirmationPrompt.isConfirmed(run, question.formatted(run.get(GROUP)))) {
+            return ExitCodes.NEGATIVE;
+        }
+        return done(result -> "shards taken over: " + result.get("shards").integer())
+                .print(run, run.call("cluster.take_over"));
     }
 
     /** Asks over HTTP, because a WebSocket opens only if there is a leader. */

@@ -14,6 +14,7 @@ import picocli.CommandLine;
 /** Types command lines and reads what they print. Confined to one thread; each line has a connection of its own. */
 public final class CommandLineDriver {
     private final Map<String, String> environment;
+    private TerminalInfo terminal = TerminalInfo.NONE;
 
     CommandLineDriver(int httpPort, int respPort) {
         environment = Map.of("SYNAP_SERVER", "127.0.0.1:" + httpPort, "SYNAP_RESP", "127.0.0.1:" + respPort);
@@ -38,7 +39,12 @@ public final class CommandLineDriver {
         return transcript.toString();
     }
 
-    /** What one line prints, given this on standard input. */
+    /** Makes standard input and standard error terminals. */
+    void attachTerminal() {
+        terminal = new TerminalInfo(true, false, true, () -> 0);
+    }
+
+    /** The output of one line, given this on standard input. */
     public String printed(String line, String input) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         int exit = run(line, input, printed);
@@ -53,7 +59,7 @@ public final class CommandLineDriver {
                 new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
                 printed,
                 printed,
-                TerminalInfo.NONE,
+                terminal,
                 environment,
                 new ClientConnectionCache())) {
             CommandLine root = new CommandLine(new SynapCommand());

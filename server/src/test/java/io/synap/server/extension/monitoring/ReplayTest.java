@@ -368,6 +368,8 @@ class ReplayTest {
 
         assertThat(typed.printed("replay list " + project + " --filter status__lt=300" + key, ""))
                 .contains(id, "/login");
+        assertThat(typed.printed("replay list " + project + " --filter status__gte=500" + key, ""))
+                .doesNotContain(id, "error");
         assertThat(typed.printed(
                         "replay send " + id + " --body - --query token=t --header a=b --remove-header authorization"
                                 + key,

@@ -1,0 +1,29 @@
+package io.synap.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import org.junit.jupiter.api.Test;
+
+/** {@code cluster take-over} gives up data. A single server refuses it, which shows that the request was sent. */
+final class TakeOverPromptTest {
+    @Test
+    void aTerminalIsAskedAndAScriptIsNot() {
+        SynapServer server = TestServer.start("persistence.enabled=false");
+        try {
+            CommandLineDriver cli = new CommandLineDriver(server.port());
+            String refusal = cli.printed("cluster take-over 1 --yes", "");
+            assertThat(refusal).startsWith("error: ");
+            assertThat(cli.printed("cluster take-over 1", "")).isEqualTo(refusal);
+
+            cli.attachTerminal();
+            assertThat(cli.printed("cluster take-over 1", "n\n"))
+                    .contains("group 1 serve them? [y/N]", "exit 1")
+                    .doesNotContain("error");
+            assertThat(cli.printed("cluster take-over 1", "y\n")).contains("[y/N]", "error");
+        } finally {
+            server.close();
+        }
+    }
+}
