@@ -63,7 +63,12 @@ public record TextEncoding(Charset charset) {
      * @throws CharConversionException if the file is not text
      */
     public static String readSecret(Path file) throws IOException {
-        if (Files.size(file) > SECRET_BYTES_MAX) {
+        return readSecret(file, SECRET_BYTES_MAX);
+    }
+
+    /** As {@link #readSecret(Path)}, with another limit for the size of the file. */
+    public static String readSecret(Path file, int bytesMax) throws IOException {
+        if (Files.size(file) > bytesMax) {
             throw new IOException("the file " + file + " is too large to hold only a secret");
         }
         try {

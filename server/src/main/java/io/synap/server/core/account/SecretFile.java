@@ -15,6 +15,7 @@ import java.util.Base64;
 /** A file whose only content is a secret, such as a secret of Docker or Kubernetes. No state. */
 public final class SecretFile {
     private static final int RANDOM_BYTES = 32;
+    private static final int BYTES_MAX = 4096;
 
     private SecretFile() {}
 
@@ -27,7 +28,7 @@ public final class SecretFile {
         if (!Files.isReadable(file)) {
             throw new IOException("the file " + file + " with a secret does not exist, or may not be read");
         }
-        return checked(TextEncoding.readSecret(file), charsMin, file.toString());
+        return checked(TextEncoding.readSecret(file, BYTES_MAX), charsMin, file.toString());
     }
 
     /**

@@ -124,9 +124,7 @@ public final class McpLogTools {
                         "log_search",
                         LogSearchDescriptors.SEARCH_COMMAND,
                         "Finds log records, the newest first. The tier full has stack traces and attributes.")
-                .accepts(
-                        "q",
-                        "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a" + " colon.")
+                .accepts("q", "Words that must all occur, \"a phrase\", prefix*, OR, NOT. Quote text that has a colon.")
                 .accepts(string("mode", "With meaning, q is a question in plain words. By default text.")
                         .oneOf("text", "meaning"))
                 .accepts(string("level", "The least severe level.").oneOf(LEVELS))
