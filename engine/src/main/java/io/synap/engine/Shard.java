@@ -77,7 +77,6 @@ public final class Shard implements CollectionCursor.Owner {
     private boolean tracksAccess;
 
     Shard(int index, EngineOptions options, PagePool pool) {
-
         this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
         LruLfuClock accessClock = new LruLfuClock(options.accessTracking(), index * 2L + 1);
         this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);

@@ -22,7 +22,6 @@ import org.slf4j.LoggerFactory;
  * members merge them in any order.
  */
 final class MatchIndexes {
-
     private static final Logger LOG = LoggerFactory.getLogger(MatchIndexes.class);
     private static final String NAME = "CONFIRMED";
     private static final String HEADER = "synap-confirmed 1\n";
@@ -96,8 +95,14 @@ final class MatchIndexes {
         }
     }
 
+    /** Ignores an entry that would be no valid line of the file. */
     void merge(MatchIndexList proto) {
-        proto.getEntriesList().forEach(each -> advance(each.getKind() + " " + each.getMember(), each.getIndex()));
+        for (MatchIndexList.Entry each : proto.getEntriesList()) {
+            String subject = each.getKind() + " " + each.getMember();
+            if (LINE.matcher(subject + " " + each.getIndex()).matches()) {
+                advance(subject, each.getIndex());
+            }
+        }
     }
 
     private synchronized void advance(String subject, long index) {

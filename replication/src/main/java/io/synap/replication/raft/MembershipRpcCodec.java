@@ -17,6 +17,7 @@ import io.synap.replication.replica.ClientPorts;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -172,7 +173,8 @@ final class MembershipRpcCodec {
     }
 
     private static MemberCapabilities fromProto(MemberCapabilitiesProto proto) {
-        return new MemberCapabilities(proto.getVersion(), proto.getLevelMax(), proto.getLevel(), proto.getLimitsMap());
+        return new MemberCapabilities(
+                proto.getVersion(), proto.getLevelMax(), proto.getLevel(), new TreeMap<>(proto.getLimitsMap()));
     }
 
     private static SequenceVector fromProto(List<Long> sequences) {

@@ -12,7 +12,6 @@ import java.util.HexFormat;
 
 /** The fields of a message in protobuf's binary form. Confined to one thread. */
 final class BinaryProtobufReader implements ProtobufFieldReader {
-
     private final byte[] bytes;
     private final int from;
     private final int to;
