@@ -19,14 +19,13 @@ import java.util.jar.JarFile;
 import java.util.jar.Manifest;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * Copies the jars of a folder and of its {@code lib} without compression: {@code java StoreJars.java FROM TO}. A package of such
+ * Copies the server's jar and its libraries without compression: {@code java StoreJars.java FROM TO}. A package of such
  * jars is smaller, because it compresses what the classes of a jar have in common.
  *
  * <p>Two things are left out: what is for other systems, where the package's Java runtime does not run either; and the classes of
@@ -37,6 +36,7 @@ final class StoreJars {
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Item(ZipEntry entry, byte[] content) {}
 
+    private static final String SERVER_JAR = "synap-server.jar";
     private static final String NATIVE = "META-INF/native/";
     private static final Pattern NATIVE_OF_JNA = Pattern.compile("com/sun/jna/([^/]+-[^/]+)/.*");
     private static final Pattern NATIVE_OF_LZ4 = Pattern.compile("net/jpountz/util/([^/]+/[^/]+)/.*");
@@ -52,10 +52,11 @@ final class StoreJars {
     private static final Pattern ONLY_IF_NAMED = Pattern.compile("(?:META-INF/versions/\\d+/)?((?:org/bouncycastle"
             + "|org/apache/ratis/thirdparty/(?:com/google|io/netty/(?:handler|resolver))"
             + "|io/netty/handler|io/micrometer|org/jline/(?:builtins|console|widget)"
+            + "|com/google/protobuf|io/vertx/ext/web"
             + "|org/apache/lucene/(?:document|geo|search))/.*)\\.class");
 
     /** With slashes in code and, after an L, in signatures; with dots for reflection and in the lists of services. */
-    private static final Pattern NAME = Pattern.compile("(?:org|io)[./][\\w$./]+");
+    private static final Pattern NAME = Pattern.compile("(?:org|io|com[./]google[./]protobuf)[./][\\w$./]+");
 
     private static final boolean MAC = System.getProperty("os.name").startsWith("Mac");
     private static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
@@ -65,20 +66,22 @@ final class StoreJars {
     public static void main(String[] arguments) throws IOException {
         Path from = Path.of(arguments[0]);
         Map<Path, List<Item>> jars = new LinkedHashMap<>();
-        for (Path folder : List.of(from, from.resolve("lib"))) {
-            try (Stream<Path> files = Files.list(folder)) {
-                for (Path jar : files.filter(file -> file.toString().endsWith(".jar")
-                                && !file.toString().endsWith("-tests.jar"))
-                        .toList()) {
-                    jars.put(Path.of(arguments[1]).resolve(from.relativize(jar)), read(jar));
-                }
-            }
+        for (String jar : classPath(from)) {
+            jars.put(Path.of(arguments[1], jar), read(from.resolve(jar)));
         }
         Map<String, List<Item>> unused =
                 unused(jars.values().stream().flatMap(List::stream).toList());
         for (Map.Entry<Path, List<Item>> jar : jars.entrySet()) {
             jar.getValue().removeIf(item -> unused.containsKey(optionalName(item)));
             write(jar.getValue(), jar.getKey());
+        }
+    }
+
+    /** From the manifest, because Maven leaves the libraries of earlier builds in {@code lib}. */
+    private static List<String> classPath(Path folder) throws IOException {
+        try (JarFile server = new JarFile(folder.resolve(SERVER_JAR).toFile())) {
+            String libraries = server.getManifest().getMainAttributes().getValue("Class-Path");
+            return List.of((SERVER_JAR + " " + libraries).split(" ", -1));
         }
     }
 

@@ -31,7 +31,7 @@ public final class WebSocketMetrics implements TrafficSource {
         families.gauge(
                 "websocket_connections_active",
                 "Open WebSockets.",
-                points -> points.add(sum(Counter.OPENED) - sum(Counter.CLOSED)));
+                points -> points.add(counters.sum(ofLoop -> ofLoop.get(Counter.OPENED) - ofLoop.get(Counter.CLOSED))));
         families.counter(
                 "websocket_connections_opened_total",
                 "WebSockets that were opened.",
