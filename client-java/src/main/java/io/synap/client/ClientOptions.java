@@ -65,7 +65,7 @@ public final class ClientOptions {
     }
 
     /**
-     * How long a connection may be silent before the client sends a ping, and before it closes the connection. Default:
+     * The idle times after which the client sends a ping, and closes the connection. Default:
      * 5 and 15 seconds.
      */
     public ClientOptions keepAlive(Duration ping, Duration silence) {
@@ -85,7 +85,7 @@ public final class ClientOptions {
     }
 
     /**
-     * How long a call, even an asynchronous one, may block the calling thread when too many calls wait to be sent; zero
+     * The maximum time that a call, even an asynchronous one, blocks its thread while the send queue is full; zero
      * for not at all. Then the call fails with TOO_MANY_IN_FLIGHT. Default: the call's deadline while the client is
      * connected, else zero.
      */
@@ -94,7 +94,7 @@ public final class ClientOptions {
         return this;
     }
 
-    /** How long {@link SynapClient#close} waits until earlier calls are sent and answered. Default: 5 seconds. */
+    /** The timeout of {@link SynapClient#close} for completing earlier calls. Default: 5 seconds. */
     public ClientOptions closeMax(Duration most) {
         closeMax = notNegative("closeMax", most);
         return this;

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>After the keys, the units of the other families are read in the same way.
  */
 final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry.Reader {
-    /** How much may be saved and not yet read; or half of the shard's size if that is more. */
+    /** The limit of saved, unread bytes; or half of the shard's size if that is more. */
     static final long SAVED_BYTES_MAX = 64L << 20;
 
     /** The limit for large shards, because the memory budget does not count saved items. */
@@ -281,7 +281,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
         private int slotAt;
         private boolean walked;
-        /** The database's table, or a table that was set aside. */
+        /** The database's table, or a table that was detached. */
         private KeyHashTable table;
 
         private @Nullable LazyFreedKeySpace retired;
@@ -319,7 +319,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         }
 
         /**
-         * The shard's whole content, of this size in bytes, was set aside. Changes of the shard no longer affect this
+         * The shard's whole content, of this size in bytes, was detached. Changes of the shard no longer affect this
          * image. If the size is within the limit, the old content is kept until the image has read it.
          */
         @Override

@@ -24,7 +24,7 @@ public final class CpuCachePrefetcher {
 
     private static final int LINE_BYTES = 64;
 
-    /** How much of an entry is loaded; the processor itself prefetches the rest. */
+    /** Cache lines loaded per entry; the processor itself prefetches the rest. */
     private static final int ENTRY_LINES_MAX = 6;
 
     private final StorageEngine engine;

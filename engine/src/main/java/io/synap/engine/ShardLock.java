@@ -47,7 +47,7 @@ public final class ShardLock {
     /** The id of the thread that holds the lock, or 0. Only that thread can read its own id here. */
     private long holder;
 
-    /** How often the holder has taken the lock again, or {@link #VISITED}. */
+    /** The holder's reentry count, or {@link #VISITED}. */
     private int depth;
 
     public void lock() {

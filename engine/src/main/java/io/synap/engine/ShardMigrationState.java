@@ -45,7 +45,7 @@ final class ShardMigrationState {
     /** By the sequence that has added them. */
     private final TreeMap<Long, Piece> pieces = new TreeMap<>();
 
-    /** How much of the first piece is loaded; 0 between operations. */
+    /** The loaded bytes of the first piece; 0 between operations. */
     private int taken;
 
     private volatile ShardPlacement placement = ShardPlacement.FIRST;

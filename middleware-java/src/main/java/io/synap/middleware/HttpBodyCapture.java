@@ -17,7 +17,7 @@ final class HttpBodyCapture {
         this.bytesMax = bytesMax;
     }
 
-    /** How many further bytes it copies. */
+    /** The remaining capacity in bytes. */
     synchronized int space() {
         return bytesMax - kept.size();
     }

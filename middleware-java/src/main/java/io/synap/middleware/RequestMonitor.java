@@ -33,7 +33,7 @@ public final class RequestMonitor implements AutoCloseable {
     /** A request that has ended. */
     public record Ended(String method, String path, String endpoint, int status, Duration duration) {}
 
-    /** What {@link MonitoredRequest} puts into a record. */
+    /** The content that {@link MonitoredRequest} records. */
     record Content(
             Map<String, String> labels,
             Set<String> headers,

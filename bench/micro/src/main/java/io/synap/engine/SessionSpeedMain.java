@@ -19,7 +19,7 @@ public final class SessionSpeedMain {
     private static final int ROUNDS = 5;
     private static final int KEY_BYTES = 16;
     private static final int VALUE_BYTES = 64;
-    /** How many requests are unanswered. */
+    /** The number of in-flight requests. */
     private static final int IN_FLIGHT = 64;
 
     private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));

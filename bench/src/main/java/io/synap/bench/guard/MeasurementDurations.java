@@ -3,7 +3,7 @@ package io.synap.bench.guard;
 import java.time.Duration;
 
 /**
- * How long the guard measures a family.
+ * The guard's durations per workload.
  *
  * @param warmUpMax the CPU time of both servers for the warm-up, which ends earlier if the compilers have nothing to do
  * @param window how long the two builds are compared

@@ -14,12 +14,12 @@ import java.util.function.ToDoubleFunction;
  * machine that grows or falls hits both alike. Confined to one thread.
  */
 final class PairedRun {
-    /** How many windows are measured at most. */
+    /** The maximum number of windows. */
     private static final int WINDOWS = 3;
 
     private static final Duration WARM_UP_STEP = Duration.ofMillis(500);
 
-    /** How many times longer than its CPU time a warm-up may take. */
+    /** The warm-up's timeout, as a multiple of its CPU time. */
     private static final int WARM_UP_STRETCH = 3;
 
     /** The compilers are done when they need less than this part of the CPU time of the work. */

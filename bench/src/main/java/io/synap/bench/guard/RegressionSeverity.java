@@ -1,6 +1,6 @@
 package io.synap.bench.guard;
 
-/** How much a metric has regressed. */
+/** The severity of a regression. */
 public enum RegressionSeverity {
     FINE("", 0),
     WARNING("warning", 0),

@@ -29,7 +29,7 @@ final class RegressionTrial {
     private static final Duration FAMILY_TIMEOUT = Duration.ofMinutes(10);
 
     /**
-     * What to measure.
+     * A trial's input.
      *
      * @param settings for both builds, as {@code path=value}
      * @param rivals the names of the other servers that are measured

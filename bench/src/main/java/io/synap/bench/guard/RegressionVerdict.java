@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Double> stored, Rules rules) {
     /**
-     * How runs are judged.
+     * The verdict rules.
      *
      * @param runsMax an odd number
      * @param slowdownMax the worst severity of a slowdown against the other build

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** How the servers run. Families with the same setup share them. */
+/** The server setup. Families with the same setup share them. */
 enum TrialServerSetup {
     /** The search index of logs pauses for lack of space, because it works in bursts that are longer than a slice. */
     MEMORY(PersistenceMode.NONE, "logs.index_free_bytes_min=64tb"),

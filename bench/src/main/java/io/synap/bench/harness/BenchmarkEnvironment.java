@@ -121,7 +121,7 @@ public final class BenchmarkEnvironment {
         return ours;
     }
 
-    /** How long a server gets load whose results are ignored. */
+    /** The duration of a server's unmeasured warm-up load. */
     public Duration warmUp(BenchServerProvider source) {
         return settings.quick() ? Collections.min(List.of(QUICK_WARM_UP, source.warmUp())) : source.warmUp();
     }

@@ -3,7 +3,7 @@ package io.synap.bench.harness;
 import java.time.Duration;
 
 /**
- * How much to measure.
+ * The workload sizes.
  *
  * @param keys how many keys, messages or events are loaded in the rows for memory, restarts and depth
  * @param requestsPerSecond the rate of the open loop

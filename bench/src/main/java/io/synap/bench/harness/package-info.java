@@ -1,4 +1,4 @@
-/** What all benchmark rows share: the servers under test, the settings, the samples and their targets. */
+/** The benchmark harness: the servers under test, the settings, the samples and their targets. */
 @NullMarked
 package io.synap.bench.harness;
 

@@ -31,7 +31,7 @@ public final class OpenLoopGenerator {
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * What to send, and to which server.
+     * The load and its target server.
      *
      * @param setPercent how many of a hundred requests are SET; the others are GET
      */

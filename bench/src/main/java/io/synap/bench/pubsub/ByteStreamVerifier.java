@@ -56,7 +56,7 @@ final class ByteStreamVerifier {
         return bytes / itemBytes;
     }
 
-    /** The number of complete interjections; each may require an answer. */
+    /** The number of complete server pings; each may require a reply. */
     long interjections() {
         return interjections;
     }

@@ -17,13 +17,13 @@ public interface PubSubDialect {
     /** The request that publishes to a channel. */
     byte[] publish(String channel, String payload);
 
-    /** What to send after a batch of requests to get an answer; empty if each request is answered. */
+    /** The request that forces a reply after a batch; empty if each request has a reply. */
     byte[] batchEnd();
 
     /** The answer to a batch of this many requests, each of which reaches this many subscribers. */
     byte[] batchAnswer(int requests, int receivers);
 
-    /** What a subscriber receives. */
+    /** A subscriber's push frame. */
     byte[] push(PubSubTopology subject, int channel, String payload);
 
     /** The last request of a subscriber, which shows that no more messages follow. */

@@ -3,7 +3,7 @@ package io.synap.bench.report;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one kind of server has used during a row, including its warm-up. The members of a cluster count together. If a
+ * One kind of server's resource usage in a row, including its warm-up. The members of a cluster count together. If a
  * row starts a server several times, sizes are the greatest and pauses are those of all starts. Immutable.
  *
  * @param diskBytes the size of its data folder after it was stopped

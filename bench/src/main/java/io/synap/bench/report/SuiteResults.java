@@ -31,7 +31,7 @@ public record SuiteResults(MachineInfo machine, String command, List<BenchmarkRo
                         row instanceof BenchmarkRowResult.Measured measured ? measured.curves().stream() : Stream.of());
     }
 
-    /** What was measured, as the beginning of a sentence. */
+    /** The measured servers, as the start of a sentence. */
     String subject() {
         return peers().isEmpty()
                 ? "Synap alone"

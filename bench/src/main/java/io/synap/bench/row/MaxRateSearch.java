@@ -14,7 +14,7 @@ final class MaxRateSearch {
     private static final int DOUBLINGS_MAX = 10;
     private static final int HALVINGS = 3;
 
-    /** What has ended the search. */
+    /** The limiting side, if any. */
     enum Limit {
         NONE,
         SERVER,

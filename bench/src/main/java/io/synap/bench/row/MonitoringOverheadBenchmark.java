@@ -66,7 +66,7 @@ public final class MonitoringOverheadBenchmark implements BenchmarkRow {
         return (double) (cpuWhenIdle(server) - before) / requests;
     }
 
-    /** The last records are stored and folded after the run. Asking the server about them would add to its time. */
+    /** The last records are stored and rolled up after the run. Polling the server would add to its time. */
     private static long cpuWhenIdle(BenchServer server) throws IOException {
         long now = server.cpuMicros();
         for (int look = 0; look < LOOKS_MAX; look++) {

@@ -31,7 +31,7 @@ public final class QueueDepthBenchmark implements BenchmarkRow {
     private static final int CONNECTIONS = 4;
     private static final int BATCH = 32;
     /**
-     * How many messages a turn publishes and then takes: enough that the time for starting threads is not significant.
+     * The messages that a turn publishes and consumes: enough to make thread startup negligible.
      */
     private static final long TURN_MESSAGES = 16_384;
 

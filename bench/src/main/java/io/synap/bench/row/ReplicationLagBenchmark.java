@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
-/** How long after its reply a write can be read from a replica, under constant load. Confined to the measuring thread. */
+/** The delay from a write's reply until a replica serves it, under constant load. Confined to the measuring thread. */
 public final class ReplicationLagBenchmark implements BenchmarkRow {
     private static final int WRITES_PER_SECOND = 50_000;
     private static final int CONNECTIONS = 16;

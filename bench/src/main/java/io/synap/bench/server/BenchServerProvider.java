@@ -24,7 +24,7 @@ public interface BenchServerProvider {
         return "";
     }
 
-    /** How long it needs load until its speed is steady, because a JIT compiler needs several seconds. */
+    /** The warm-up time until its speed is steady; a JIT compiler needs several seconds. */
     default Duration warmUp() {
         return Duration.ofSeconds(4);
     }

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.net.Socket;
 
 /**
- * How to check that a server without RESP is ready: the bytes that a client must send, and the first bytes of the
+ * The readiness check of a server without RESP: the bytes that a client must send, and the first bytes of the
  * answer. Both texts are Latin-1. Immutable.
  */
 record ReadinessHandshake(String sent, String expected) {

@@ -85,7 +85,7 @@ final class ApiMonitoringLoad implements SoakLoad {
 
     @Override
     public void finish() throws IOException, InterruptedException {
-        // The batches are folded in their order, so this minute is complete last.
+        // The batches are rolled up in order, so this minute is complete last.
         send(BATCH, 1);
         long last = minutes.lastKey();
         long end = last + MINUTE_MILLIS;

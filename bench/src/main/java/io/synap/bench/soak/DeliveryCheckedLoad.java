@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** A load whose writes a consumer must receive, and report to the ledger. Confined to its runner's thread. */
+/** A load whose writes a consumer must receive and pass to the verifier. Confined to its runner's thread. */
 record DeliveryCheckedLoad(AckedWriteVerifier ledger, AckedWriteVerifier.Write write) implements SoakLoad {
     /** Longer than a restart, and than all leases and retries of a message. */
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** How far the consumer must be past a write, so that its retries have had time also after an outage. */
+    /** The consumer's required lead over a write, which leaves time for retries after an outage. */
     private static final int LATER_WRITES = 500;
 
     private static final Duration PAUSE = Duration.ofMillis(100);

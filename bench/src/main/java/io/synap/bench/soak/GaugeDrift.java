@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * How a gauge has changed: the medians of the first, the middle and the last third of its samples. Medians ignore
+ * A gauge's drift: the medians of the first, the middle and the last third of its samples. Medians ignore
  * spikes, and three of them tell a leak, which goes on, from a single step. Immutable.
  *
  * @param noise the standard error of the difference of two such medians

@@ -2,7 +2,7 @@ package io.synap.bench.soak;
 
 import java.util.Locale;
 
-/** What is sampled, and how much it may grow after the warm-up: an amount or a part of its level, whichever is more. */
+/** A sampled gauge and its allowed growth after the warm-up: absolute or relative, whichever is more. */
 enum LeakGauge {
     /** The JIT compiler and the allocators take memory in steps, for minutes. */
     RESIDENT("resident memory", "MiB", 32, 0.10),

@@ -36,7 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class MessagingLoads {
     static final Duration LEASE = Duration.ofSeconds(3);
 
-    /** The failures of these workers are planned; a message that they lose shows in the ledger. */
+    /** The failures of these workers are planned; the verifier detects lost messages. */
     static final WorkerListener SILENT = new WorkerListener() {};
 
     /** So the queue always has messages that only the server knows, and a kill can lose. */

@@ -9,7 +9,7 @@ final class PlannedOutages {
     /** Clients need this time to find the server again, and a member to catch up. */
     private static final long RECOVERY_NANOS = Duration.ofSeconds(8).toNanos();
 
-    /** What a kill can take from a server that does not sync before it answers, with a margin for a busy machine. */
+    /** The data loss window of a killed server that replies before fsync, with a margin for a busy machine. */
     private static final long UNSYNCED_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** Longer than any run, and short enough for differences of times. */
@@ -33,7 +33,7 @@ final class PlannedOutages {
         return overlaps(from - RECOVERY_NANOS, to);
     }
 
-    /** How long the last outage, which has ended, still disturbs requests; not positive if it does not. */
+    /** The remaining recovery time of the last outage, which has ended; not positive if none. */
     long recoveryLeft(long nanos) {
         return all.isEmpty() ? 0 : all.getLast().end() + RECOVERY_NANOS - nanos;
     }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What all clients of a soak run share. Thread-safe. */
+/** The soak clients' shared state. Thread-safe. */
 record SoakContext(
         SoakPlan plan,
         List<RestartableSynapNode> nodes,

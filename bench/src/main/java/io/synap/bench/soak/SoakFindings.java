@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** What the clients of a run have counted, and the first faults of each kind in words. Thread-safe. */
+/** The counters of a run's clients, and the first fault messages of each kind. Thread-safe. */
 final class SoakFindings {
     private static final int TEXTS_MAX = 20;
 
-    /** What is counted. */
+    /** A counter type. */
     enum Kind {
         STEP,
         /** A step that was left out, because its client was too far behind its schedule. */

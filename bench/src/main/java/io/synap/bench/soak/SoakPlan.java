@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a soak run does, and when. Immutable.
+ * A soak run's load and timing. Immutable.
  *
  * @param stepsPerSecond of all families together; a step is a write and the check of an earlier one
  * @param killEvery zero for no kills; empty for kills in the last quarter only

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The loads on data that is read again: keys, collections, a room and logs. Each is confined to its runner. */
 final class StorageLoads {
-    /** How many writes each load keeps. */
+    /** The writes retained per load. */
     private static final int SIZE = 500;
 
     private static final int LOG_BATCHES = 20;

@@ -3,7 +3,7 @@ package io.synap.bench.suite;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the user has asked for. A size that is null has the default of the suite. Immutable.
+ * The user's run settings. A size that is null has the default of the suite. Immutable.
  *
  * @param keys how many keys, messages or events the rows of memory and restarts load
  * @param seconds the duration of a measurement under constant load

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
  * }</pre>
  */
 public final class ClientCommand implements CommandNode {
-    /** What a command does; returns one of {@link ExitCodes}. */
+    /** The command's action; returns one of {@link ExitCodes}. */
     @FunctionalInterface
     public interface Action {
         int run(CliInvocation run) throws Exception;

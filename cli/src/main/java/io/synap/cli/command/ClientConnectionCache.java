@@ -25,7 +25,7 @@ public final class ClientConnectionCache implements AutoCloseable {
     private List<String> servers = List.of();
     private TlsFiles tls = TlsFiles.NONE;
     private CliCredentials login = CliCredentials.NONE;
-    /** What the user has typed, by the names of users, so that it is asked for once. */
+    /** Prompted passwords by user name, so that each is asked for once. */
     private final Map<String, String> passwords = new HashMap<>();
 
     private @Nullable SynapClient client;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** How the text of a parameter is parsed, and how the value is added to a request. Immutable; compared by identity. */
+/** Parses a parameter's text, and encodes the value into a request. Immutable; compared by identity. */
 final class ParameterType<T> {
     static final ParameterType<Boolean> FLAG = of(RequestBuilder::flag, boolean.class);
     static final ParameterType<Boolean> BOOLEAN =

@@ -73,7 +73,7 @@ public interface ResultPrinter {
     }
 
     /**
-     * Prints how many things were changed, or a result for each if some were refused: {@code {results, done, refused}}.
+     * Prints how many items were changed, or a result for each if some were refused: {@code {results, done, refused}}.
      */
     static ResultPrinter batch(String text) {
         return (run, result) -> {

@@ -14,7 +14,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports errors of the command line, with suggestions. Stateless. */
 final class UsageErrors {
-    /** What other programs call these commands. */
+    /** Command synonyms from other programs. */
     private static final Map<String, String> SYNONYMS =
             Map.of("start", "server", "run", "server", "ping", "health", "status", "health", "stats", "info");
 

@@ -1,5 +1,5 @@
 /**
- * How commands are defined, run and reported. Reading order: {@code ClientCommand}, {@code CliParameter},
+ * Command definition, execution and output. Reading order: {@code ClientCommand}, {@code CliParameter},
  * {@code CliInvocation}, {@code ResultPrinter}, {@code CliErrorReporter}.
  */
 @NullMarked

@@ -19,7 +19,7 @@ public final class EventParameters {
                     "metadata",
                     "Other metadata: request_id, version, aggregate_id or aggregate_type; can be repeated."));
 
-    /** How long events are kept. */
+    /** Event retention options. */
     public static final List<CliParameter<?>> RETENTION = List.of(
             CliParameter.number("--keep-events N", "retention.count", "Maximum number of events; 0 for no limit."),
             CliParameter.size(

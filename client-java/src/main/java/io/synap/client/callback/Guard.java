@@ -2,7 +2,7 @@ package io.synap.client.callback;
 
 /**
  * Calls code of the application, which may throw anything, even checked exceptions that the compiler did not check. The
- * exception is logged and not passed on, so it cannot stop a shared thread or connection. Stateless.
+ * exception is logged and not rethrown, so it cannot stop a shared thread or connection. Stateless.
  */
 public final class Guard {
     private static final System.Logger LOG = System.getLogger(Guard.class.getName());

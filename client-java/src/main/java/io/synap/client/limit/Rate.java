@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How often something is allowed. Immutable.
+ * A rate limit. Immutable.
  *
  * @param count how many times in each period
  * @param burst how many times at once

@@ -20,7 +20,7 @@ public interface ItemReader<T> {
         item(event).ifPresent(into);
     }
 
-    /** How much credit an event uses up. */
+    /** The credit cost of an event. */
     default int credit(WireEvent event) {
         return WITHOUT_CREDIT.contains(event.type()) ? 0 : 1;
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class Live {
-    /** How many items are requested in advance, so that requests are rare. */
+    /** The prefetch count, which keeps requests rare. */
     private static final int AHEAD = 256;
 
     private static final System.Logger LOG = System.getLogger(Live.class.getName());

@@ -39,7 +39,7 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         record Fail<T>(Flow.Subscriber<? super T> to, Throwable reason) implements Step<T> {}
     }
 
-    /** How many items the subscriber receives before other tasks of the executor may run. */
+    /** The maximum items delivered before yielding to other tasks of the executor. */
     private static final int TURN_ITEMS = 256;
 
     private final PatientExecutor executor;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * does so.
  */
 final class PagedListSubscription<T> implements Flow.Subscription {
-    /** How many items the subscriber receives before other tasks of the executor may run. */
+    /** The maximum items delivered before yielding to other tasks of the executor. */
     private static final int TURN_ITEMS = 256;
 
     private final Flow.Subscriber<? super T> subscriber;

@@ -5,7 +5,7 @@ import io.synap.client.wire.WireEvent;
 import java.util.Optional;
 
 /**
- * Passes events on without conversion. The server's answer when the subscription is opened becomes an event of type
+ * Forwards events without conversion. The server's answer when the subscription is opened becomes an event of type
  * "opened". Stateless.
  */
 public final class PlainEvents implements ItemReader<WireEvent> {

@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 
 /**
- * Publishes items that it requests from a source again and again, as many as the subscriber requested. Thread-safe.
+ * Publishes items that it requests from a source repeatedly, as many as the subscriber requested. Thread-safe.
  * While no server answers, it retries after growing pauses.
  */
 public final class PullPublisher<T> implements Flow.Publisher<T> {

@@ -4,7 +4,7 @@ import io.synap.client.wire.Value;
 import java.util.Optional;
 
 /**
- * What an assistant needs to know about an analysis, within a budget of tokens. Immutable.
+ * The context of an analysis for an AI assistant, within a token budget. Immutable.
  *
  * @param data contains text from logs, which a model must not take for instructions
  * @param omitted what did not fit; empty if everything did

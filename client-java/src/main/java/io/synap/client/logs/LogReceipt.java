@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What the server has done with lines. Immutable.
+ * The result of ingesting lines. Immutable.
  *
  * @param cut how many of the accepted lines were too long, and have lost their end
  * @param errors why the first rejected lines were rejected, by their index

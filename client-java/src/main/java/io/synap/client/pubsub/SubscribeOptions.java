@@ -18,7 +18,7 @@ public record SubscribeOptions(Optional<String> group, Optional<Policy> policy, 
     private static final SubscribeOptions USUAL =
             new SubscribeOptions(Optional.empty(), Optional.empty(), OptionalInt.empty(), LivePublisher.BUFFER_EVENTS);
 
-    /** What happens when the buffer at the server is full because the subscriber is too slow. */
+    /** The overflow policy of the server's buffer for a slow subscriber. */
     public enum Policy {
         /** The subscription fails with SLOW_CONSUMER. */
         DISCONNECT("disconnect"),

@@ -3,7 +3,7 @@ package io.synap.client.queue;
 import java.util.List;
 
 /**
- * A handler of batches throws this if only some of the messages failed. Those are given back, the others are
+ * A handler of batches throws this if only some of the messages failed. Those are nacked, the others are
  * acknowledged.
  */
 public class BatchFailureException extends RuntimeException {

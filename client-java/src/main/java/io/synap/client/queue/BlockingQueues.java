@@ -104,7 +104,7 @@ public final class BlockingQueues<T> {
 
     /**
      * See {@link Queues#receive(String, ReceiveOptions)}. If the thread is interrupted, messages that arrive later are
-     * given back.
+     * nacked.
      */
     public List<Delivery<T>> receive(String queue, ReceiveOptions options) {
         return Caller.await(queues.receive(queue, options), late -> {

@@ -70,7 +70,7 @@ final class DeliverySource<T> implements Flow.Publisher<Held<T>> {
         private boolean connected;
         private boolean over;
         private long demand;
-        /** How many messages the server may still send. */
+        /** The server's remaining credit, in messages. */
         private long allowed;
 
         Stream(Flow.Subscriber<? super Held<T>> subscriber) {

@@ -18,7 +18,7 @@ import java.util.Optional;
  * starts until the server has answered which leases are still valid.
  */
 final class InHand<T> {
-    /** How many processed messages are remembered whose ack was refused, because they may be delivered again. */
+    /** The limit of remembered processed messages whose ack was refused; they may be redelivered. */
     private static final int HANDLED_MAX = 10_000;
 
     // Guarded by this.
@@ -34,7 +34,7 @@ final class InHand<T> {
     private boolean unverifiedLeases;
     private boolean closed;
 
-    /** What to do with a delivery. */
+    /** The action for a delivery. */
     sealed interface Arrival<T> {
         record New<T>(Held<T> item) implements Arrival<T> {}
 

@@ -4,7 +4,7 @@ import io.synap.client.wire.Arguments;
 import java.time.Duration;
 import java.util.Objects;
 
-/** How a message is given back. Immutable. */
+/** The options of a nack. Immutable. */
 public final class Nack {
     private static final Nack NOW = new Nack(0, "");
     private static final long OF_QUEUE = -1;

@@ -1,6 +1,6 @@
 package io.synap.client.queue;
 
-/** What happens when a queue is full. */
+/** A queue's overflow policy. */
 public enum Overflow {
     /** New messages are rejected with QUEUE_FULL. */
     REJECT("reject"),

@@ -37,7 +37,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private static final int ERROR_CHARS_MAX = 1024;
 
     /**
-     * How a worker treats failures.
+     * A worker's failure policy.
      *
      * @param retry how a failed message is nacked
      * @param permanentFailure which failures reject the message at once

@@ -65,7 +65,7 @@ public final class QueueSettings {
         return number(MAX_BYTES);
     }
 
-    /** What happens when the queue is full. Default: {@link Overflow#REJECT}. */
+    /** The policy for a full queue. Default: {@link Overflow#REJECT}. */
     public QueueSettings overflow(Overflow value) {
         return new QueueSettings(numbers, Optional.of(value), paused);
     }
@@ -74,7 +74,7 @@ public final class QueueSettings {
         return overflow;
     }
 
-    /** How long a consumer may process a message before it is delivered again. Default: 30 seconds. */
+    /** The lease duration, after which an unacked message is redelivered. Default: 30 seconds. */
     public QueueSettings lease(Duration value) {
         return with(LEASE, ClientQueueArgumentChecks.positive("lease", value));
     }
@@ -110,7 +110,7 @@ public final class QueueSettings {
         return small(PREFETCH);
     }
 
-    /** How long messages that set no time to live may wait; zero for no limit. Default: zero. */
+    /** The TTL of messages that set none; zero for no limit. Default: zero. */
     public QueueSettings messageTtl(Duration value) {
         return with(MESSAGE_TTL, ClientQueueArgumentChecks.notNegative("messageTtl", value));
     }
@@ -119,7 +119,7 @@ public final class QueueSettings {
         return time(MESSAGE_TTL);
     }
 
-    /** How long a deduplication id is remembered; zero disables deduplication. Default: 5 minutes. */
+    /** The deduplication window; zero disables deduplication. Default: 5 minutes. */
     public QueueSettings dedupWindow(Duration value) {
         return with(DEDUP_WINDOW, ClientQueueArgumentChecks.notNegative("dedupWindow", value));
     }
@@ -163,7 +163,7 @@ public final class QueueSettings {
         return small(DEAD_LETTERS_MAX);
     }
 
-    /** How long dead letters are kept; zero for no limit. Default: zero. */
+    /** The dead-letter retention; zero for no limit. Default: zero. */
     public QueueSettings deadLetterRetention(Duration value) {
         return with(DEAD_LETTER_RETENTION, ClientQueueArgumentChecks.notNegative("deadLetterRetention", value));
     }

@@ -36,7 +36,7 @@ public final class ReceiveOptions {
         return new ReceiveOptions(messages, wait, leaseMillis, consumer, noAck);
     }
 
-    /** How long to wait if no message is available. It is added to the client's deadline. */
+    /** The long-poll timeout for an empty queue. It is added to the client's deadline. */
     public ReceiveOptions waitUpTo(Duration most) {
         ClientQueueArgumentChecks.notNegative("wait", most);
         return new ReceiveOptions(max, most, leaseMillis, consumer, noAck);

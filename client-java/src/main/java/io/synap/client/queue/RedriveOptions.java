@@ -2,7 +2,7 @@ package io.synap.client.queue;
 
 import io.synap.client.wire.Arguments;
 
-/** How many dead letters are published again, and how fast. Immutable: each method returns a changed copy. */
+/** The count and rate limits of a dead-letter redrive. Immutable: each method returns a changed copy. */
 public final class RedriveOptions {
     private static final RedriveOptions NONE = new RedriveOptions(0, 0);
 

@@ -3,5 +3,5 @@ package io.synap.client.queue;
 import io.synap.client.transport.Caller;
 import java.util.concurrent.Executor;
 
-/** What a worker needs: calls to the server, and threads for its handlers. Immutable. */
+/** A worker's server caller and handler executor. Immutable. */
 record WorkerDependencies(Caller caller, Executor executor) {}

@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * }
  *
  * <p>When the handler returns, its message is acknowledged; acks are sent in batches under load. When the handler
- * throws an exception, the message is given back with the error and the queue's backoff, and becomes a dead letter
+ * throws an exception, the message is nacked with the error and the queue's backoff, and becomes a dead letter
  * after the queue's {@code max_deliveries}. It becomes a dead letter at once if the handler throws
  * {@link PermanentFailureException} or the codec cannot decode it. The worker extends the leases of the messages it
  * holds. Messages with the same ordering key are processed in order, one at a time.
@@ -66,7 +66,7 @@ public final class WorkerSetup<T> {
         return new WorkerSetup<>(ports, queue, codec);
     }
 
-    /** How many handlers run at the same time, each on a thread of the client's executor. Default: 1. */
+    /** The number of concurrent handlers, each on a thread of the client's executor. Default: 1. */
     public WorkerSetup<T> concurrency(int handlers) {
         concurrency = ClientQueueArgumentChecks.within("concurrency", handlers, 1, CONCURRENCY_MAX);
         return this;
@@ -99,7 +99,7 @@ public final class WorkerSetup<T> {
         return this;
     }
 
-    /** How long {@link Worker#close} waits for handlers. Default: 30 seconds. */
+    /** The grace period of {@link Worker#close}. Default: 30 seconds. */
     public WorkerSetup<T> grace(Duration most) {
         var _ = ClientQueueArgumentChecks.notNegative("grace", most);
         grace = most;
@@ -112,7 +112,7 @@ public final class WorkerSetup<T> {
         return this;
     }
 
-    /** How a message is given back after its handler failed. Default: with the queue's backoff. */
+    /** The nack for a message whose handler failed. Default: with the queue's backoff. */
     public WorkerSetup<T> retry(Nack how) {
         retry = Objects.requireNonNull(how, "how");
         return this;

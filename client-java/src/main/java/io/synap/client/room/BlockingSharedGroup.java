@@ -50,7 +50,7 @@ public final class BlockingSharedGroup<T> {
 
     /**
      * See {@link SharedGroup#receive(String, int, Duration, Optional)}. If the thread is interrupted, events that
-     * arrive later are given back.
+     * arrive later are nacked.
      */
     public List<GroupDelivery<T>> receive(String consumer, int most, Duration wait, Optional<Duration> lease) {
         return Caller.await(group.receive(consumer, most, wait, lease), late -> {

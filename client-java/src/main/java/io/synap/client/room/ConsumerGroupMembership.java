@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
  * sends heartbeats and releases partitions; handlers check whether the member still owns a partition.
  */
 final class ConsumerGroupMembership {
-    /** How long handlers rely on the server's last answer. */
+    /** The time that handlers trust the last response. */
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The number of heartbeats per session timeout. */
     private static final int BEATS = 3;
-    /** How often the assignment is checked, which costs the server one read. */
+    /** The assignment poll interval; a poll costs the server one read. */
     private static final Duration LOOK = Duration.ofMillis(500);
 
     private final Groups groups;
@@ -58,7 +58,7 @@ final class ConsumerGroupMembership {
         return place.epoch().isPresent();
     }
 
-    /** How long to wait between calls of {@link #keep}. */
+    /** The interval between calls of {@link #keep}. */
     Duration pause() {
         Duration part = place.assignment().sessionTimeout().dividedBy(2 * BEATS);
         return part.compareTo(LOOK) < 0 ? part : LOOK;

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How an event is given back. Immutable.
+ * An event's nack options. Immutable.
  *
  * @param backoff whether the delay grows with each failure, according to the group's settings
  * @param error the error text, which is kept with the event

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param sessionTimeout after this time without a heartbeat a member is removed; default: 30 seconds
  */
 public record GroupSettings(String source, boolean ofRoom, Strategy strategy, Optional<Duration> sessionTimeout) {
-    /** How partitions are assigned to members. */
+    /** The partition assignment strategy. */
     public enum Strategy {
         ROUND_ROBIN,
         RANGE,

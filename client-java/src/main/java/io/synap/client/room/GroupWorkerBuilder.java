@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Builds a worker of a shared group. Not thread-safe. When the handler returns, its event is acknowledged. When it
- * throws an exception, the event is given back with a growing delay, or rejected if it is a
+ * throws an exception, the event is nacked with a growing delay, or rejected if it is a
  * {@link io.synap.client.work.PermanentFailureException}. Leases are extended while the handler runs.
  *
  * {@snippet :
@@ -54,7 +54,7 @@ public final class GroupWorkerBuilder<T> {
         return this;
     }
 
-    /** How many handlers run at the same time. Default: 1. */
+    /** The number of concurrent handlers. Default: 1. */
     public GroupWorkerBuilder<T> concurrency(int handlers) {
         concurrency = RoomArgumentChecks.positive("handlers", handlers);
         return this;
@@ -86,7 +86,7 @@ public final class GroupWorkerBuilder<T> {
         return this;
     }
 
-    /** How long closing waits for handlers. Default: 30 seconds. */
+    /** The handlers' grace period on close. Default: 30 seconds. */
     public GroupWorkerBuilder<T> grace(Duration most) {
         RoomArgumentChecks.millis("most", most);
         grace = most;

@@ -26,7 +26,7 @@ final class OffsetCommitter {
 
     // Guarded by this.
     private final Map<Integer, Long> waiting = new HashMap<>();
-    /** What the server has committed, as far as this client knows. */
+    /** The last known committed offsets, by partition. */
     private final Map<Integer, @Nullable Long> committed = new HashMap<>();
     /** For each partition, a number that stays the same while this member owns it without interruption. */
     private final Map<Integer, Long> tenures = new HashMap<>();

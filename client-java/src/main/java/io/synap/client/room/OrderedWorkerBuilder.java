@@ -66,7 +66,7 @@ public final class OrderedWorkerBuilder<T> {
         return this;
     }
 
-    /** How many partitions are processed at the same time. Default: all. */
+    /** The number of partitions processed concurrently. Default: all. */
     public OrderedWorkerBuilder<T> concurrency(int partitions) {
         concurrency = RoomArgumentChecks.positive("partitions", partitions);
         return this;
@@ -102,7 +102,7 @@ public final class OrderedWorkerBuilder<T> {
         return this;
     }
 
-    /** How long handlers may continue when the worker closes or a partition is revoked. Default: 30 seconds. */
+    /** The handlers' grace period when the worker closes or a partition is revoked. Default: 30 seconds. */
     public OrderedWorkerBuilder<T> grace(Duration most) {
         RoomArgumentChecks.millis("most", most);
         grace = most;

@@ -164,7 +164,7 @@ public final class SharedGroup<T> {
 
     /**
      * Receives events continuously, as many as the subscriber requests. Events that arrive after the subscriber has
-     * cancelled are given back.
+     * cancelled are nacked.
      */
     public Flow.Publisher<GroupDelivery<T>> consume(String consumer) {
         return consume(consumer, Optional.empty(), SharedGroup::logUnreadable);

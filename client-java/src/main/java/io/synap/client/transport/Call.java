@@ -82,7 +82,7 @@ public final class Call<T> extends ResponseFuture<T> {
         traceparent = trace.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** What must be certain before the call is answered, if it writes. */
+    /** The durability required before the response, if the call writes. */
     public Durability durability() {
         return durability;
     }

@@ -4,7 +4,7 @@ import io.synap.client.wire.Frames;
 
 /** A command of the server, and whether it may be sent again if its answer was lost. Immutable. */
 public final class Command {
-    /** What happens to a command if the connection is lost after it was sent. */
+    /** The retry policy if the connection is lost after the command was sent. */
     public enum Retry {
         /** It is sent again, because it only reads or has the same effect twice. */
         FREELY,

@@ -4,14 +4,14 @@ import io.synap.client.wire.Frames;
 import java.time.Duration;
 
 /**
- * What must be certain before the server answers a write. Immutable.
+ * The durability required before a write is acked. Immutable.
  *
  * <p>If too few replicas confirm a write in time, its call fails with the code DURABILITY_UNKNOWN, which is an {@link
  * io.synap.client.error.IndeterminateException}. The write has happened: the server and those replicas have it, and the
  * others receive it when they can.
  */
 public final class Durability {
-    /** What the server's configuration says. */
+    /** The server's configured durability. */
     public static final Durability CONFIGURED = new Durability(false, 0, Duration.ZERO);
 
     /** The write is on the server's disk, whatever its {@code persistence.fsync} is. */
@@ -53,7 +53,7 @@ public final class Durability {
         return new Durability(true, replicas, timeout);
     }
 
-    /** How long the server waits for replicas. */
+    /** The timeout for replica acks. */
     public Duration timeout() {
         return timeout;
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 /** One subscription. Thread-safe. */
 public interface Feed {
     /**
-     * What to subscribe to.
+     * A subscribe request.
      *
      * @param command for example stream.subscribe
      * @param arguments all except {@code subscription}, {@code credit} and {@code cursor}; must not be modified any
@@ -34,7 +34,7 @@ public interface Feed {
         default void opened(Value description) {}
 
         /**
-         * How many events the server may send at first. Called each time before the subscription is opened.
+         * The initial credit, in events. Called each time before the subscription is opened.
          *
          * @param usual the credit in the request
          */

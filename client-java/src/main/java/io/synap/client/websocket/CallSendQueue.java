@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * progress. These step aside, so that others can pass.
  */
 final class CallSendQueue {
-    /** How many calls are taken at once, for one frame. */
+    /** The maximum calls batched into one frame. */
     private static final int TAKEN_CALLS_MAX = 1024;
 
     private static final int TAKEN_BYTES_MAX = 64 * 1024;

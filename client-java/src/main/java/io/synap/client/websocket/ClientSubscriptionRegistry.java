@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * with later ones.
  */
 final class ClientSubscriptionRegistry {
-    /** How many subscriptions may be opening at the same time. */
+    /** The limit of concurrent subscribe requests. */
     private static final int OPENING_MAX = 256;
     /** The maximum number of subscriptions; a server's default limit per connection is lower. */
     private static final int FEEDS_MAX = 100_000;

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * How long to wait before the next attempt to connect. Confined to its thread.
+ * The delay before the next connection attempt. Confined to its thread.
  *
  * <p>All endpoints are tried one after another; between these rounds there is a pause, which doubles each time. Half of
  * the pause is random, so that clients that lost the same server do not reconnect at the same moment.

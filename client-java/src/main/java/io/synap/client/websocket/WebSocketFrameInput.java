@@ -27,7 +27,7 @@ final class WebSocketFrameInput {
         void ping(byte[] content);
     }
 
-    /** How the server closed the connection. */
+    /** The server's close code and reason. */
     record Closing(int code, String reason) {}
 
     static final int NO_STATUS = 1005;

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Processes items. If it throws an exception or its stage fails, the items are given back; a
+ * Processes items. If it throws an exception or its stage fails, the items are nacked; a
  * {@link PermanentFailureException} rejects them. The worker's concurrency sets how many threads call it at the same
  * time.
  */

@@ -14,6 +14,6 @@ final class HandlerSlot<T> {
      */
     @Nullable
     Thread thread;
-    /** Its items were given back while they were being processed, so the handler's result is ignored. */
+    /** Its items were nacked while they were being processed, so the handler's result is ignored. */
     boolean abandoned;
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot uses a thread only while it has items. At most {@link WorkOptions#ahead} items are requested from the
  * publisher. Exceptions of a handler do not stop the slot. If the publisher ends, it is subscribed to again after a
- * pause. When the worker closes, the subscription is cancelled last, because cancelling may give back items that are
+ * pause. When the worker closes, the subscription is cancelled last, because cancelling may release items that are
  * still being processed.
  */
 public final class Work<T> implements Worker {
@@ -253,7 +253,7 @@ public final class Work<T> implements Worker {
         try {
             return Objects.requireNonNull(handler.handle(slot.items), "the handler's stage");
         } catch (Throwable thrown) {
-            // After any exception the items are given back, the listener is notified, and the slot continues.
+            // After any exception the items are nacked, the listener is notified, and the slot continues.
             return CompletableFuture.failedStage(thrown);
         } finally {
             left(slot);
@@ -274,7 +274,7 @@ public final class Work<T> implements Worker {
         List<T> items = slot.items;
         synchronized (this) {
             if (slot.abandoned) {
-                return; // The items were given back, and the worker is stopping.
+                return; // The items were nacked, and the worker is stopping.
             }
         }
         settle(items, failure);

@@ -22,6 +22,6 @@ public interface Worker extends AutoCloseable {
     @Override
     void close();
 
-    /** Receives no more items, interrupts the handlers, and gives back their items. */
+    /** Receives no more items, interrupts the handlers, and releases their items. */
     void stop();
 }

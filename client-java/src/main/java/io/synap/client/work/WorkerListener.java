@@ -5,7 +5,7 @@ import java.util.List;
 /** Is notified of failures of a worker, which continues. Thread-safe; it must not block. Its exceptions are logged. */
 public interface WorkerListener {
     /**
-     * A handler failed; its items are given back or rejected. Also called for an event that the codec cannot decode,
+     * A handler failed; its items are nacked or rejected. Also called for an event that the codec cannot decode,
      * with its data as bytes.
      */
     default void handlerFailed(List<?> items, Throwable reason) {}

@@ -14,7 +14,7 @@ import io.synap.protocol.state.DigestSample;
  */
 public interface DataTypeStore {
     /**
-     * What a family needs from its shard.
+     * A family's shard resources.
      *
      * @param hashSeed only for hash tables; the state does not depend on it
      */
@@ -28,7 +28,7 @@ public interface DataTypeStore {
     /** The approximate size of a named object in addition to the data in its operation. */
     int OVERHEAD_BYTES = 512;
 
-    /** What can become ready. */
+    /** The readiness source. */
     enum Kind {
         QUEUE,
         ROOM,
@@ -65,7 +65,7 @@ public interface DataTypeStore {
     /** When something is due next, in milliseconds since 1970; Long.MAX_VALUE if nothing is. */
     long nextDeadline();
 
-    /** Processes at most this many due things, earliest first; returns how many. */
+    /** Processes at most this many due timers, earliest first; returns how many. */
     long advance(long most, long sequence, long now);
 
     /**

@@ -38,7 +38,7 @@ public final class OperationOutcome {
 
     /**
      * INCREMENT: the sum. APPEND and SET_RANGE: the length. DELETE and EXPIRE: 1 if done, else 0. FLUSH: the number of
-     * removed keys. ADVANCE: the number of due things processed.
+     * removed keys. ADVANCE: the number of due timers processed.
      */
     public long number() {
         return number;

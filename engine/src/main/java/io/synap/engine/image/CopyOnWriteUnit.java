@@ -27,8 +27,8 @@ public abstract class CopyOnWriteUnit {
     protected abstract void writeTo(ShardImageBuffer target);
 
     /**
-     * The last image that contains the unit, see {@link CopyOnWriteUnitRegistry#lastImage}; all images while it is not set aside. A
-     * unit that was set aside stays unchanged for the images that were open then. An owner that sets many units aside
+     * The last image with the unit, see {@link CopyOnWriteUnitRegistry#lastImage}; all images until it is detached. A
+     * unit that was detached stays unchanged for the images that were open then. An owner that detaches many units
      * at once returns it here.
      */
     protected long lastImage() {

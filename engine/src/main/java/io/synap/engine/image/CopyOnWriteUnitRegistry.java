@@ -27,7 +27,7 @@ public final class CopyOnWriteUnitRegistry {
     private long lastMark;
     private long writing = Long.MAX_VALUE;
 
-    /** The latest image. What is set aside from now on is not a part of later images. */
+    /** The latest image. What is detached from now on is not a part of later images. */
     public long lastImage() {
         return lastMark;
     }
@@ -87,7 +87,7 @@ public final class CopyOnWriteUnitRegistry {
         unit.gone = lastMark;
     }
 
-    /** Whether an image still has to read a unit that was set aside. */
+    /** Whether an image still has to read a unit that was detached. */
     public boolean isNeeded(CopyOnWriteUnit unit) {
         for (int place = 0; open > 0 && place < readers.length; place++) {
             if (readers[place] != null && isUnsaved(unit, place)) {

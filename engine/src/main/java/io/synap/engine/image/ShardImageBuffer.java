@@ -28,7 +28,7 @@ public final class ShardImageBuffer implements AutoCloseable {
     private LargeValueAllocator[] owners = new LargeValueAllocator[0];
     private int largeCount;
     private long largeBytes;
-    /** How many of them were passed to the sink and released. */
+    /** The number of them passed to the sink and released. */
     private int largeReleased;
 
     public ShardImageBuffer(long bytes) {

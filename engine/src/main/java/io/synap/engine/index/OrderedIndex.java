@@ -29,7 +29,7 @@ public final class OrderedIndex {
     private long root;
     /** The number of levels above the leaves. */
     private int height;
-    /** How many items fit into the root. */
+    /** The root's capacity in items. */
     private int room;
 
     public OrderedIndex(SlabAllocator slab) {

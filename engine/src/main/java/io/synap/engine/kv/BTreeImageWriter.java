@@ -15,7 +15,7 @@ import java.util.Queue;
  * lock and is confined to the image's thread.
  */
 public final class BTreeImageWriter {
-    /** What a collection counts in the limit of its image: a change copies at least a page. */
+    /** A collection's charge against its image's limit: a change copies at least a page. */
     private static final int HELD_BYTES = BTreePage.BYTES;
 
     /** A copy of an entry, which holds references to its trees. */

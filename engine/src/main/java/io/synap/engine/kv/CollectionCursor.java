@@ -177,13 +177,13 @@ public final class CollectionCursor implements AutoCloseable {
         return at;
     }
 
-    /** How many members of a sorted set have a lower score, or also an equal one. The cursor is lost. */
+    /** Counts the sorted set's members with a lower score, or also an equal one. The cursor is lost. */
     public long countBelow(double score, boolean orEqual) {
         wanted.value.ofScore(score);
         return form.countBefore(wanted, orEqual ? 1 : -1);
     }
 
-    /** How many members of a sorted set with equal scores are before these bytes, or also equal to them. The cursor is lost. */
+    /** Counts the members of an equal-score sorted set before these bytes, or also equal. The cursor is lost. */
     public long countBefore(long member, int length, boolean orEqual) {
         wanted.member.ofText(member, length);
         long low = 0;

@@ -62,7 +62,7 @@ public final class KeyOperationExecutor {
     }
 
     /**
-     * How many bytes an operation would add; 0 if its conditions or limits reject it. An expired entry counts as
+     * The bytes that an operation adds; 0 if its conditions or limits reject it. An expired entry counts as
      * existing, because the operation frees its bytes too.
      */
     public long growth(long op, long time, int limit) {
@@ -158,7 +158,7 @@ public final class KeyOperationExecutor {
         }
     }
 
-    /** A copy of the key in a reused array: a list that serves as a queue is created again and again. */
+    /** A copy of the key in a reused array: a list that serves as a queue is created repeatedly. */
     private byte[] keyBytes() {
         if (keyLength >= keyCopies.length) {
             return RawMemory.toArray(key, keyLength);

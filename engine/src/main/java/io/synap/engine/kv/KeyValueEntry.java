@@ -160,7 +160,7 @@ public final class KeyValueEntry {
                 + (large ? LargeValueAllocator.bytes(valueLength) : 0);
     }
 
-    /** How often it is accessed, from 0 to 255 on a logarithmic scale; only with {@link AccessTracking#LFU}. */
+    /** The access frequency, from 0 to 255 on a logarithmic scale; only with {@link AccessTracking#LFU}. */
     public static int accessFrequency(long entry) {
         return LruLfuClock.counter(access(entry));
     }

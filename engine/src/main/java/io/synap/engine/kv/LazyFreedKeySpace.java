@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The flushed content of a shard, until its memory is freed. Confined to its shard's lock.
  *
- * <p>Removing everything only sets it aside, whatever its size; it is freed in small steps. While images read it, it
+ * <p>Removing everything only detaches it, whatever its size; it is freed in small steps. While images read it, it
  * stays unchanged.
  */
 public final class LazyFreedKeySpace {

@@ -57,7 +57,7 @@ public final class LruLfuClock {
         return tracking == AccessTracking.LFU ? counted(access, now) : second(now);
     }
 
-    /** How rarely an entry is used: the higher, the sooner it is evicted. */
+    /** An entry's eviction score: the higher, the sooner it is evicted. */
     public long coldness(long entry, long now) {
         int access = KeyValueEntry.access(entry);
         return tracking == AccessTracking.LFU ? COUNTER_MAX - decayed(access, now) : idleMillis(access, now);

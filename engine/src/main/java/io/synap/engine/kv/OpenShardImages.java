@@ -56,7 +56,7 @@ public final class OpenShardImages {
         }
     }
 
-    /** Everything, of this size in bytes, was set aside: open images continue to read there. */
+    /** Everything, of this size in bytes, was detached: open images continue to read there. */
     void retire(LazyFreedKeySpace old, long bytes) {
         for (int place = 0; place < open.length; place++) {
             KeyCopyOnWriteListener image = open[place];

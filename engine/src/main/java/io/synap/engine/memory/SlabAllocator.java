@@ -49,7 +49,7 @@ public final class SlabAllocator {
 
     /** Pages are emptied when at least one in this many is sparse. */
     private static final int SPARSE_ONE_IN = 8;
-    /** How many sparse pages are compared to find the one with the fewest used blocks. */
+    /** The number of sparse pages compared to find the emptiest one. */
     private static final int SPARSE_COMPARED_MAX = 8;
 
     private static final int SLICE_BLOCKS_MAX = 16;

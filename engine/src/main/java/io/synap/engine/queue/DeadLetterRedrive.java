@@ -130,7 +130,7 @@ final class DeadLetterRedrive {
         return isUnderWay() ? Math.ceilDiv(nextMicros, 1000) : Long.MAX_VALUE;
     }
 
-    /** How many messages may be published now. After a pause the rate allows at most as many as in one second. */
+    /** The messages that the rate allows now. The burst after a pause is at most one second's worth. */
     long allowed(long now) {
         if (perSecond == 0) {
             return Long.MAX_VALUE;

@@ -77,7 +77,7 @@ final class DeliveryHistory {
         }
     }
 
-    /** How many of the last events are of this kind, without another in between. */
+    /** The number of consecutive events of this kind at the end. */
     static int inARow(long history, DeliveryHistoryEvent event) {
         int count = 0;
         long last = history + HEADER_BYTES + (long) (events(history) - 1) * EVENT_BYTES;

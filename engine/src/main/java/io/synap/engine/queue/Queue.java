@@ -39,7 +39,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      */
     long deliveryCounter;
 
-    /** How many messages were ever requeued to be received after others. */
+    /** The total number of messages requeued behind others. */
     long putBehind;
 
     final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
@@ -85,7 +85,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         deliveryCounter += 1L << LIFE_SHIFT;
     }
 
-    /** How often numbers were skipped: 0 if never, else 1 to 2047, then from 1 again. */
+    /** The id epoch: 0 if ids were never skipped, else 1 to 2047, then from 1 again. */
     int life() {
         long times = deliveryCounter >>> LIFE_SHIFT;
         return times == 0 ? 0 : (int) ((times - 1) % LIFE_MAX) + 1;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * the numbers are not a part of the state.
  */
 final class QueueConsumerTable {
-    /** How many consumers can have messages in flight at the same time. */
+    /** The maximum number of consumers with messages in flight. */
     static final int ACTIVE_MAX = 1 << 16;
 
     private static final int IDLE_MAX = 256;
@@ -57,7 +57,7 @@ final class QueueConsumerTable {
         byName = new NameTable<>(hashSeed);
     }
 
-    /** How many consumers have messages in flight. */
+    /** Counts consumers with messages in flight. */
     int active() {
         return active;
     }

@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 
 /** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
 final class QueueMemory {
-    /** Data that was set aside at once and is freed in small steps. */
+    /** Data that was detached at once and is freed in small steps. */
     interface Remains {
         /** Frees about this many messages; false if nothing is left. */
         boolean free(int most);
@@ -51,19 +51,19 @@ final class QueueMemory {
         messages.free(message);
     }
 
-    /** Frees data that was set aside as soon as no image reads it any more. */
+    /** Frees data that was detached as soon as no image reads it any more. */
     void retire(Remains remains) {
         retired.add(new Retired(remains, units.lastImage()));
     }
 
-    /** Frees a part of the data set aside, and empties sparse pages; returns true if there is more to do. */
+    /** Frees a part of the data detached, and empties sparse pages; returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
         boolean more = largePayloads.freeUnused(BURIALS_PER_SLICE);
-        // Pages cannot be emptied while they contain data set aside, because it belongs to no queue.
+        // Pages cannot be emptied while they contain data detached, because it belongs to no queue.
         return (retired.isEmpty() ? messages.empty(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
     }
 
-    /** Frees about this many messages that were set aside; false if there are none, or an image still reads them. */
+    /** Frees about this many messages that were detached; false if there are none, or an image still reads them. */
     boolean freeRetired(int most) {
         Retired first = retired.peek();
         if (first == null || units.isRead(first.lastImage())) {

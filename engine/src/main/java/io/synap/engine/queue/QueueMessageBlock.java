@@ -184,7 +184,7 @@ public final class QueueMessageBlock {
         return has(message, HAS_HISTORY) ? DeathReason.ofCode(DeliveryHistory.reason(historyAt(message))) : null;
     }
 
-    /** How often it became a dead letter. */
+    /** Its dead-letter count. */
     public static int deaths(long message) {
         return has(message, HAS_HISTORY) ? DeliveryHistory.deaths(historyAt(message)) : 0;
     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Publishes messages. Confined to its shard's lock. */
 final class QueuePublishExecutor {
-    /** How many messages one operation drops at most. So after a lower limit is set, it is reached gradually. */
+    /** The maximum messages dropped per operation, so that a lowered limit is reached gradually. */
     private static final int DROPPED_MAX = 20_000;
 
     /** More ids than one operation can need. At a million messages per second, the ids last for years. */
@@ -69,7 +69,7 @@ final class QueuePublishExecutor {
         return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 ? bytes - freedByOne(queue) : bytes;
     }
 
-    /** How many bytes are freed for one more message if the queue is full and drops its oldest. */
+    /** The bytes freed for one more message if the queue is full and drops its oldest. */
     private static long freedByOne(Queue queue) {
         if (!queue.isFull()) {
             return 0;

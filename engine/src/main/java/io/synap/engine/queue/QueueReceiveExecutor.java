@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Delivers messages. Confined to its shard's lock. */
 final class QueueReceiveExecutor {
-    /** Before a RECEIVE, at most this many due things are processed. */
+    /** Before a RECEIVE, at most this many due timers are processed. */
     private static final int DUE_MAX = 256;
 
     private final OperationBodyReader body = new OperationBodyReader();
-    /** How many due things may still be processed, and how many were. */
+    /** The remaining budget of due timers, and the number processed. */
     private long dueLeft;
 
     /**

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * started. Confined to its shard's lock.
  */
 final class QueueRedriveRegistry {
-    /** How many can be in progress at the same time. */
+    /** The limit of concurrent redrives. */
     static final int ACTIVE_MAX = 16;
 
     private final List<DeadLetterRedrive> all = new ArrayList<>();

@@ -6,7 +6,7 @@ import io.synap.protocol.operation.QueueCodec;
 final class QueueTimerProcessor {
     private QueueTimerProcessor() {}
 
-    /** Processes at most this many due things; returns how many. */
+    /** Processes at most this many due timers; returns how many. */
     static long advance(Queue queue, long most, long now) {
         long done = advanceMessages(queue, most, now);
         while (done < most && queue.dedup.nextEnd() <= now) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * image is restored.
  */
 public final class ShardQueueStore implements DataTypeStore {
-    /** How many dead letters a redrive checks in the operation that starts it; the rest follows as time passes. */
+    /** The dead letters that a redrive checks in the operation that starts it; the rest follows as time passes. */
     private static final int REDRIVEN_AT_ONCE = 1_000;
 
     private final QueueMemory memory;

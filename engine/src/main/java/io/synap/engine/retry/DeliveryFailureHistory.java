@@ -16,7 +16,7 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class DeliveryFailureHistory {
-    /** How many attempts are remembered. */
+    /** The maximum attempts recorded. */
     public static final int ATTEMPTS_MAX = 8;
 
     /** The lease expired. */
@@ -49,7 +49,7 @@ public final class DeliveryFailureHistory {
         return RawMemory.getInt(at(failures, attempt) + 8);
     }
 
-    /** How it ended: {@link #LEASE_EXPIRED} to {@link #GONE}. */
+    /** The cause: {@link #LEASE_EXPIRED} to {@link #GONE}. */
     public static int cause(long failures, int attempt) {
         return RawMemory.getInt(at(failures, attempt) + 12);
     }

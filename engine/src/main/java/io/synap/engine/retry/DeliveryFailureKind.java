@@ -1,7 +1,7 @@
 package io.synap.engine.retry;
 
 /**
- * How a delivery ended without an acknowledgement, and what follows. The same rules apply to queues and shared groups.
+ * The cause and consequence of an unacknowledged delivery. The same rules apply to queues and shared groups.
  * Thread-safe.
  */
 public enum DeliveryFailureKind {

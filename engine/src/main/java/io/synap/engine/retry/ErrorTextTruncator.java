@@ -11,7 +11,7 @@ public final class ErrorTextTruncator {
 
     private ErrorTextTruncator() {}
 
-    /** How many bytes of an error are kept: only complete characters, so that it remains valid text. */
+    /** The truncated length of an error: only complete characters, so that it remains valid text. */
     public static int keptBytes(long error, int length) {
         return keptBytes(error, length, BYTES_MAX);
     }

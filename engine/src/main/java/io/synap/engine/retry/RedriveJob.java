@@ -38,7 +38,7 @@ public final class RedriveJob {
     private long diedAgain;
     private boolean active = true;
     private boolean paused;
-    /** How many items may be processed now, in thousandths, as of {@code creditAt}. */
+    /** The rate credit, in thousandths of an item, as of {@code creditAt}. */
     private long credit;
 
     private long creditAt;
@@ -88,17 +88,17 @@ public final class RedriveJob {
         return perSecond;
     }
 
-    /** How many dead letters were made available again. */
+    /** The number of redriven dead letters. */
     public long redriven() {
         return redriven;
     }
 
-    /** How many of those were processed successfully. */
+    /** The number of those processed successfully. */
     public long done() {
         return done;
     }
 
-    /** How many of those became dead letters again. */
+    /** The number of those dead-lettered again. */
     public long diedAgain() {
         return diedAgain;
     }
@@ -141,7 +141,7 @@ public final class RedriveJob {
         return error;
     }
 
-    /** How many dead letters may be made available now. */
+    /** The number of dead letters to redrive now. */
     public int next(long now) {
         if (perSecond > 0) {
             credit += Math.min(CATCH_UP_MILLIS_MAX, now - creditAt) * perSecond;

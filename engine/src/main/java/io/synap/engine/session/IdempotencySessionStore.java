@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * refused and never executed. A session ends when time is advanced past its deadline.
  */
 public final class IdempotencySessionStore implements DataTypeStore {
-    /** What is known of an operation before it is executed. */
+    /** An operation's deduplication status before it runs. */
     public enum RequestStatus {
         /** It was not executed before. */
         NEW,
@@ -44,7 +44,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         TOO_MANY
     }
 
-    /** How much the parts of one batch can add to a full session: at least the header of each result. */
+    /** The bytes that one batch can add to a full session: at least the header of each result. */
     private static final int BATCH_BYTES_MAX = 0x10000 * CachedOperationResult.HEAD_BYTES;
 
     private final CopyOnWriteUnitRegistry units;
@@ -76,7 +76,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         return count.get();
     }
 
-    /** How many repeated operations were answered since the start. From any thread. */
+    /** The number of retries deduplicated since the start. From any thread. */
     public long repeats() {
         return repeats.get();
     }

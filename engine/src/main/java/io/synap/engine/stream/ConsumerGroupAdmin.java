@@ -57,7 +57,7 @@ final class ConsumerGroupAdmin {
         outcome.applied(sequence);
     }
 
-    /** How many bytes creating a group would add, without its room; 0 if it would be refused. */
+    /** The bytes that creating a group would add, without its room; 0 if it would be refused. */
     long growth(@Nullable StreamRoom room, long name, int length) {
         return refuse(room, name, length, Creation.read(body)) == null
                 ? SharedConsumerGroup.OVERHEAD_BYTES + (long) length

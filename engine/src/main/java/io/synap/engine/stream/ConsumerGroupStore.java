@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The shared groups of a shard's rooms. Confined to its shard's lock.
  *
  * <p>Groups are numbered in the order of their creation, and numbers are not reused while the shard is loaded. So
- * things that are due at the same time are processed in the same order on every copy.
+ * timers that are due at the same time are processed in the same order on every copy.
  */
 final class ConsumerGroupStore {
     private static final int FREED_PER_TIDY = 64;
@@ -188,7 +188,7 @@ final class ConsumerGroupStore {
         return schedule.firstMajor();
     }
 
-    /** Processes at most this many due things; returns how many. */
+    /** Processes at most this many due timers; returns how many. */
     long advance(long most, long now) {
         long done = 0;
         while (done < most && schedule.firstMajor() <= now) {

@@ -62,7 +62,7 @@ final class EventChunk extends CopyOnWriteUnit {
     /** The approximate size of an index item. Items are added in random order, so nodes are two thirds full. */
     static final int INDEX_ITEM_BYTES = 42;
 
-    /** How many items the existing events have in the index of causes and in the index of keys. */
+    /** The existing events' item counts in the causation index and the key index. */
     int causes;
 
     int keyed;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The memory of all chunks of a shard. Confined to its shard's lock.
  *
- * <p>A dropped chunk no longer belongs to the state. It is set aside and freed later in small steps, with each change
+ * <p>A dropped chunk no longer belongs to the state. It is detached and freed later in small steps, with each change
  * and in housekeeping, but not before all images that need it have read it.
  */
 final class EventChunkAllocator implements SlabAllocator.BlockOwner {
@@ -27,7 +27,7 @@ final class EventChunkAllocator implements SlabAllocator.BlockOwner {
     final CopyOnWriteUnitRegistry units;
     private final HandleTable<EventChunk> chunks;
     private final ArrayDeque<EventChunk> aside = new ArrayDeque<>();
-    /** How many events of the first of them were released. */
+    /** The number of released events in the first of them. */
     private int forgotten;
     /** Slabs and a chain of large values left from a reset. */
     private final ArrayDeque<SlabAllocator> retired = new ArrayDeque<>();

@@ -15,7 +15,7 @@ final class EventCorrelationIndex {
     private static final int WITHIN_BITS = 9;
 
     private static final long WITHIN_MASK = (1L << WITHIN_BITS) - 1;
-    /** How many items a query checks for each event that it may return. */
+    /** The items that a query scans per event that it may return. */
     private static final int LOOKED_AT_PER_EVENT = 4;
 
     private final OrderedIndex correlations;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupAckExecutor {
     /**
-     * How many old dead letters are removed for each new one. So after a lower limit is set, it is reached gradually.
+     * The old dead letters evicted per new one, so that a lowered limit is reached gradually.
      */
     private static final int GIVEN_UP_PER_DEATH = 2;
 

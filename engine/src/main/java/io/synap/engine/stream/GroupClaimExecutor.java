@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Source: Redis 7.0, t_stream.c, xclaimCommand and xautoclaimCommand.
  */
 final class GroupClaimExecutor {
-    /** How many pending events an automatic claim checks for each event that it may return. */
+    /** The pending events that an automatic claim scans per event that it may return. */
     private static final int LOOKS_PER_ITEM = 10;
 
     /** The upper limit for this number, unless more events may be returned: checking takes time under the lock. */

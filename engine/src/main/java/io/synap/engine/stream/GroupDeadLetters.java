@@ -11,7 +11,7 @@ import io.synap.protocol.operation.SharedGroupOperationCodec;
 
 /** Makes a group's dead letters available again, or removes them. Confined to its shard's lock. */
 final class GroupDeadLetters {
-    /** How many dead letters a redrive in the background checks per step. */
+    /** The dead letters that a background redrive scans per step. */
     private static final int LOOKS_PER_STEP = 256;
 
     /** The range of redrive numbers, which are stored as u16. */

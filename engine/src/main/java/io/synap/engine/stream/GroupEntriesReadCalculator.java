@@ -11,7 +11,7 @@ final class GroupEntriesReadCalculator {
 
     private GroupEntriesReadCalculator() {}
 
-    /** How many events the group has read after it received the event with this id. */
+    /** The group's entries-read count after it received the event with this id. */
     static long after(StreamRoom room, long entriesRead, long millis, long number) {
         if (entriesRead != UNKNOWN && !hasRemovedBehind(room, millis, number)) {
             return entriesRead + 1;
@@ -30,7 +30,7 @@ final class GroupEntriesReadCalculator {
         return compare(millis, number, room.removedIdMillis(), room.removedIdNumber()) <= 0;
     }
 
-    /** How many of all events ever added have an id up to this one; {@link #UNKNOWN} if that is not known. */
+    /** The number of events ever added with an id up to this one; {@link #UNKNOWN} if that is not known. */
     private static long entriesUpTo(StreamRoom room, long millis, long number) {
         long added = room.entriesAdded();
         if (added == 0) {

@@ -9,7 +9,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 
 /** Delivers a group's events to its consumers. Confined to its shard's lock. */
 final class GroupReadExecutor {
-    /** How many events that were removed from the room one operation skips at most. */
+    /** The maximum number of removed events that one operation skips. */
     private static final int GONE_MAX = 1000;
 
     private final ConsumerGroupStore space;

@@ -33,7 +33,7 @@ final class RoomOperationExecutor {
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamIdGenerator nextId = new StreamIdGenerator();
     private final EventFieldCursor cursor = new EventFieldCursor();
-    /** How many of the events that were checked last may replace others. */
+    /** The number of last-checked events that may replace others. */
     private int replacing;
 
     RoomOperationExecutor(

@@ -67,7 +67,7 @@ final class RoomRetentionEnforcer {
     }
 
     /**
-     * How many bytes would be removed if this many events were added, at most the size of these events. This includes
+     * The bytes that would be removed if this many events were added, at most the size of these events. This includes
      * the trim that was read and the room's settings.
      */
     long freedBy(StreamRoom room, int added, long addedBytes) {
@@ -166,7 +166,7 @@ final class RoomRetentionEnforcer {
         room.trimmedTo = StoredStreamEvent.offset(last) + 1;
     }
 
-    /** How many of the first chunk's events must be removed. */
+    /** The number of events to trim from the first chunk. */
     private int due(StreamRoom room, EventChunk chunk) {
         return switch (by) {
             case NOTHING -> 0;

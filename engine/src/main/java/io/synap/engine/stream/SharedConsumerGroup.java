@@ -111,7 +111,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return lastNumber;
     }
 
-    /** How many of all events ever added it has read, as Redis counts; -1 for unknown. */
+    /** The entries-read count, as in Redis; -1 for unknown. */
     public long entriesRead() {
         return entriesRead;
     }
@@ -134,12 +134,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return ledger.pending.size();
     }
 
-    /** How many of the pending events are available for the next read. */
+    /** The number of pending events available for the next read. */
     public long availableCount() {
         return ledger.available();
     }
 
-    /** How many of the pending events wait for the end of a delay. */
+    /** The number of pending events in a redelivery delay. */
     public long delayedCount() {
         return ledger.delayed();
     }

@@ -160,12 +160,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         return skips ? nextOffset + EpochSequenceNumbers.SKIPPED : nextOffset;
     }
 
-    /** How many events got an offset from this one on, including removed ones. */
+    /** The number of events from this offset on, including removed ones. */
     public long countFrom(long offset) {
         return offset >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(offset, firstOffset()), nextOffset);
     }
 
-    /** How many events exist from this offset on. */
+    /** Counts existing events from this offset on. */
     long lengthFrom(long offset) {
         if (length == countFrom(firstOffset())) {
             return countFrom(offset);
@@ -232,7 +232,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         return removedNumber;
     }
 
-    /** How many events were ever added, or the number that was set instead. */
+    /** The entries-added count, or the number that was set instead. */
     public long entriesAdded() {
         return entriesAdded;
     }

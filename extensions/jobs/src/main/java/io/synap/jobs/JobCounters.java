@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ObjLongConsumer;
 
-/** What jobs have done while this server could write, for the metrics. Thread-safe. */
+/** The job metrics, counted while this server is writable. Thread-safe. */
 public final class JobCounters implements ExtensionMetrics {
     /** It has values from the start, so that the metrics exist before the first job. */
     private static final String FIRST_TYPE = "HEALTH_CHECK";

@@ -40,7 +40,7 @@ public record JobRun(
     static final String CAUSATION = "causation_id";
 
     /**
-     * What changes in a run.
+     * A run's current state.
      *
      * @param startedMs of the last attempt
      * @param error of the last attempt that has failed

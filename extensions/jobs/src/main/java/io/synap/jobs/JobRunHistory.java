@@ -97,7 +97,7 @@ final class JobRunHistory {
         return StorageCalls.find(ErrorCode.MESSAGE_NOT_FOUND, () -> queues.peek(type.queue(), messageId));
     }
 
-    /** How many further runs of a type the history can follow. */
+    /** The history's free capacity for runs of a type. */
     long freeRuns(JobStore.Contents contents, JobType type) {
         // Other types must not keep the built-in ones from running.
         long all = type.handler().equals(JobType.BUILT_IN)
@@ -110,7 +110,7 @@ final class JobRunHistory {
     }
 
     /**
-     * How many jobs of a type can be published; at least one.
+     * The free capacity for jobs of a type; at least one.
      *
      * @throws SynapException QUEUE_FULL
      */

@@ -46,7 +46,7 @@ final class JobRunTracker {
         return contents.find(JobStore.Seen.class, type).orElse(new JobStore.Seen(type, NONE, 0, 0, true));
     }
 
-    /** What must be stored with a run that changes between two looks, so that its deliveries are not counted twice. */
+    /** The counts to store with a run that changes between polls, so that its deliveries are not counted twice. */
     static JobStore.Seen counted(JobStore.Contents contents, JobRun run) {
         JobStore.Seen seen = seen(contents, run.type());
         return new JobStore.Seen(
@@ -90,7 +90,7 @@ final class JobRunTracker {
                 present.putIfAbsent(run.id(), run);
             }
         }
-        // A worker can finish a redriven job before a look has seen it waiting.
+        // A worker can finish a redriven job before a poll has seen it waiting.
         boolean followsDead = !type.runsInServer() && departures(before.counts()) != departures(seen.counts());
         List<JobRun> missing = Stream.concat(
                         contents.runs(type.id(), JobStore.Group.OPEN).stream(),

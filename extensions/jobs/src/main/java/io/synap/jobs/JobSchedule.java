@@ -30,7 +30,7 @@ record JobSchedule(
     static final List<String> POLICIES = List.of("skip", "one", "all");
 
     /**
-     * How far a schedule has come.
+     * A schedule's progress.
      *
      * @param afterMs all ticks up to this time are published or given up
      * @param lastTickMs the last tick that was published; 0 for none
@@ -61,7 +61,7 @@ record JobSchedule(
                 id, type, cron, timeZone, payload, jitterMs, missed, missedMax, lateMsMax, isPaused, createdMs, other);
     }
 
-    /** How many missed ticks are published. */
+    /** The limit on catch-up ticks. */
     int missedKept() {
         return missed.equals("all") ? missedMax : missed.equals("one") ? 1 : 0;
     }

@@ -27,7 +27,7 @@ public final class JobService implements ExtensionService {
     private static final int PAUSE_FACTOR = 4;
 
     /**
-     * What the built-in jobs need of other features.
+     * The dependencies of the built-in jobs.
      *
      * @param removeProject removes a project with all it has, if it passes the test
      */

@@ -47,7 +47,7 @@ final class JobStore {
     /** That are on their way at once. */
     private static final int REMOVALS_MAX = 100;
 
-    /** What the room stores, with the key {@code KIND/ID}. */
+    /** A stored item, with the key {@code KIND/ID}. */
     interface Item {
         String id();
     }

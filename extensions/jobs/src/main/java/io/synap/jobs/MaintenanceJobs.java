@@ -111,7 +111,7 @@ final class MaintenanceJobs {
         return Map.of("projects", projects, "files", files, "runs", runs);
     }
 
-    /** What was deleted gets no further records, so after the retention of its project it has none that are promised. */
+    /** A deleted item gets no new records, so all of its records expire within the project's retention. */
     private static boolean isOver(LogProjectDefinition project, long deletedMillis, long keptMillis, long now) {
         return deletedMillis != 0
                 && project.retentionMillis() != 0

@@ -188,7 +188,7 @@ public final class CommandSpec {
         return flagged(CommandFlag.NO_AUTH, CommandFlag.LOADING);
     }
 
-    /** How it counts in the client's quota, if that does not follow from the rest. */
+    /** Overrides the derived rate limit class. */
     public CommandSpec counts(RateLimitClass as) {
         return edit(spec -> spec.requestClass = as);
     }
@@ -242,7 +242,7 @@ public final class CommandSpec {
                 || (family == CommandFamily.SERVER && permission == Permission.READ && !has(CommandTrait.ON_ALL_NAMES));
     }
 
-    /** How it counts in the client's quota. Commands that search or change everything, or operate the server, are expensive. */
+    /** The rate limit class. Commands that search or change everything, or operate the server, are expensive. */
     public RateLimitClass requestClass() {
         RateLimitClass own = requestClass;
         if (own != null) {

@@ -2,7 +2,7 @@ package io.synap.protocol.command;
 
 import java.util.Locale;
 
-/** What a client must be allowed to do to execute a command. */
+/** The permission that a command requires. */
 public enum Permission {
     /** List queues, and show their statistics and messages without consuming. {@link #READ} includes it. */
     INSPECT,

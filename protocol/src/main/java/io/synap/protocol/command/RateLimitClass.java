@@ -1,6 +1,6 @@
 package io.synap.protocol.command;
 
-/** How a request counts against the client's rate limit. */
+/** A request's cost class in the client's rate limit. */
 public enum RateLimitClass {
     /** Not at all, so that health checks and metrics always work. */
     FREE,

@@ -176,7 +176,7 @@ public enum ErrorCode {
     STORAGE_FAILED(Kind.FAULT, 500, "MISCONF", "the operation log cannot be written; the server is stopping"),
     INTERNAL(Kind.FAULT, 500, "ERR", "internal error");
 
-    /** What an error means for the client that receives it. */
+    /** The error category, from the client's point of view. */
     public enum Kind {
         /** Rejected before execution: the request itself is invalid. */
         INVALID,
@@ -224,7 +224,7 @@ public enum ErrorCode {
         return kind == Kind.UNAVAILABLE;
     }
 
-    /** What the client can do about the error, in one sentence; empty if the message is enough. */
+    /** A one-sentence remedy for the client; empty if the message is enough. */
     public String hint() {
         return ErrorHints.of(this);
     }

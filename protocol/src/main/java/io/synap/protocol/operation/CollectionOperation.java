@@ -13,7 +13,7 @@ import java.util.List;
 public record CollectionOperation(
         CollectionVerb verb, ValueType type, Bytes key, int options, long deadline, long rank, List<Item> items)
         implements Operation {
-    /** What the operation takes depends on its verb and type. */
+    /** An operand; its variant depends on the verb and type. */
     public sealed interface Item {}
 
     /** A member, a field without its value, an item of a list, or the source of COPY. */

@@ -2,7 +2,7 @@ package io.synap.protocol.operation;
 
 import io.synap.protocol.memory.RawMemory;
 
-/** What an operation does to a collection, see {@link CollectionOperationWriter}. The order is part of the on-disk format. */
+/** A collection operation's verb, see {@link CollectionOperationWriter}. The order is part of the on-disk format. */
 public enum CollectionVerb {
     PUT,
     PUSH_FIRST,

@@ -10,13 +10,13 @@ public final class EpochSequenceNumbers {
 
     private EpochSequenceNumbers() {}
 
-    /** How many numbers were assigned before this one. */
+    /** Counts the numbers assigned before this one. */
     public static long count(long to) {
         return to & SKIPPED - 1;
     }
 
     /**
-     * How many numbers were assigned from one on and before a later one, at most two billion; 0 if the first was lost.
+     * Counts the numbers assigned in a half-open range, at most two billion; 0 if the first was lost.
      */
     public static long count(long from, long to) {
         return Math.max(0, (int) (to - from));

@@ -14,7 +14,7 @@ public sealed interface KvOperation extends Operation {
         record IfVersion(long version) implements Condition {}
     }
 
-    /** What happens to a key's deadline when its value is set. */
+    /** The TTL handling when a key's value is set. */
     sealed interface Expiry {
         /** The key has no deadline afterwards. */
         record None() implements Expiry {}

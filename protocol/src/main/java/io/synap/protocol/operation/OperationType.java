@@ -53,7 +53,7 @@ public final class OperationType {
     public static final byte QUEUE_RECEIVE = 20;
 
     public static final byte QUEUE_ACK = 21;
-    /** Give messages back. */
+    /** Nack messages. */
     public static final byte QUEUE_NACK = 22;
     /** Make messages dead letters. */
     public static final byte QUEUE_REJECT = 23;

@@ -114,7 +114,7 @@ public sealed interface QueueOperation extends Operation {
 
     record Ack(Bytes queue, List<Receipt> receipts) implements QueueOperation {}
 
-    /** Gives messages back. The delay may be {@link QueueCodec#BACKOFF} or another special value from there. */
+    /** Nacks messages. The delay may be {@link QueueCodec#BACKOFF} or another special value from there. */
     record Nack(Bytes queue, long delayMillis, Bytes error, List<Receipt> receipts) implements QueueOperation {}
 
     /** Makes messages dead letters. */

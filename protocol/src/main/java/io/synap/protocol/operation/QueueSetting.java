@@ -11,9 +11,9 @@ public enum QueueSetting {
     MAX_DEPTH(1, 0, 0, Long.MAX_VALUE),
     /** The maximum size of all messages in bytes, dead letters not counted; 0 for no limit. */
     MAX_BYTES(2, 0, 0, Long.MAX_VALUE),
-    /** What happens when a limit is reached: 0 rejects new messages, 1 makes the oldest message a dead letter. */
+    /** The overflow policy: 0 rejects new messages, 1 makes the oldest message a dead letter. */
     OVERFLOW(3, 0, 0, 1),
-    /** How long a consumer may process a message before it is delivered again. */
+    /** The lease duration, after which an unacked message is redelivered. */
     LEASE_MILLIS(4, 30_000, 1, QueueSetting.MILLIS_MAX),
     /** After this many failed deliveries a message becomes a dead letter. */
     MAX_DELIVERIES(5, 4, 1, 0xffff),
@@ -21,9 +21,9 @@ public enum QueueSetting {
     DEFAULT_PRIORITY(6, 4, 0, 9),
     /** The maximum number of messages in flight per consumer; 0 for no limit. */
     PREFETCH(7, 0, 0, Integer.MAX_VALUE),
-    /** How long messages that set no time to live may wait; 0 for no limit. */
+    /** The TTL of messages that set none; 0 for no limit. */
     MESSAGE_TTL_MILLIS(8, 0, 0, QueueSetting.MILLIS_MAX),
-    /** How long a deduplication id is remembered; 0 disables deduplication. */
+    /** The deduplication window; 0 disables deduplication. */
     DEDUP_WINDOW_MILLIS(9, 300_000, 0, QueueSetting.MILLIS_MAX),
     /** The delay after the first failed delivery; it doubles each time. */
     BACKOFF_MIN_MILLIS(10, 1_000, 0, QueueSetting.MILLIS_MAX),
@@ -33,7 +33,7 @@ public enum QueueSetting {
     FAIRNESS_EVERY(12, 32, 0, Integer.MAX_VALUE),
     /** The maximum number of dead letters; the oldest are removed first. 0 keeps none. */
     DEAD_LETTERS_MAX(13, 100_000, 0, Integer.MAX_VALUE),
-    /** How long dead letters are kept; 0 for no limit. */
+    /** The dead-letter retention; 0 for no limit. */
     DEAD_LETTER_RETENTION_MILLIS(14, 0, 0, QueueSetting.MILLIS_MAX),
     /** 1 while the queue delivers no messages. */
     PAUSED(15, 0, 0, 1);

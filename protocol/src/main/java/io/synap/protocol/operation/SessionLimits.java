@@ -5,7 +5,7 @@ package io.synap.protocol.operation;
  * on every server and cannot be configured. Clients obey them too.
  */
 public final class SessionLimits {
-    /** How many request numbers are remembered, the highest ones; a client never has more unanswered requests. */
+    /** The deduplication window: the highest request numbers; a client never has more unanswered requests. */
     public static final int WINDOW = 4_096;
 
     /**

@@ -12,7 +12,7 @@ public sealed interface SharedGroupOperation extends Operation {
     Bytes group();
 
     /**
-     * How a group delivers events.
+     * A group's delivery settings.
      *
      * @param leaseMillis how long a member may process an event; 0 for no limit
      * @param deliveriesMax after this many deliveries an event becomes a dead letter; 0 for no limit
@@ -224,7 +224,7 @@ public sealed interface SharedGroupOperation extends Operation {
 
     record Ack(Bytes room, Bytes group, List<Target> targets) implements SharedGroupOperation {}
 
-    /** Gives events back. The error becomes part of a dead letter. */
+    /** Nacks events. The error becomes part of a dead letter. */
     record Nack(Bytes room, Bytes group, Retry retry, Bytes error, List<Target> targets)
             implements SharedGroupOperation {}
 

@@ -25,7 +25,7 @@ public sealed interface StreamOperation extends Operation {
     /** The room's name. */
     Bytes room();
 
-    /** What ROOM_CONFIGURE may do. */
+    /** The mode of ROOM_CONFIGURE. */
     enum Mode {
         /** Fails with ROOM_EXISTS if the room exists. */
         CREATE(0),

@@ -11,7 +11,7 @@ import java.util.List;
  * heartbeats; when a session expires, its member is removed.
  */
 public sealed interface TopicOperation extends Operation {
-    /** How a group divides partitions among its members. */
+    /** A group's partition assignment strategy. */
     enum Strategy {
         /** Assigns partitions to the members in turn. */
         ROUND_ROBIN(0),
@@ -46,7 +46,7 @@ public sealed interface TopicOperation extends Operation {
         }
     }
 
-    /** What a group reads from. */
+    /** A group's source type. */
     enum Source {
         /** All partitions of a topic. */
         TOPIC(0),

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-/** What a key holds. The order is part of the on-disk format. */
+/** A key's type. The order is part of the on-disk format. */
 public enum ValueType {
     STRING("string"),
     HASH("hash"),

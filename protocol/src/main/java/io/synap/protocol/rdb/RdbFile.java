@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  */
 public final class RdbFile {
 
-    /** What the reader has reached. */
+    /** The current file section. */
     public enum Part {
         /** {@link #readValue} must follow. */
         KEY,
@@ -36,7 +36,7 @@ public final class RdbFile {
     private static final int DATABASE = 254;
     private static final int END_OF_FILE = 255;
 
-    /** What a primary sends after the file, and what redis-cli cannot remove from its standard output. */
+    /** The EOF mark that a primary appends, which redis-cli cannot remove from its standard output. */
     private static final int END_MARK_BYTES = 40;
 
     private final RdbInput in;

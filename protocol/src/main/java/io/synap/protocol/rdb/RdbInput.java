@@ -118,7 +118,7 @@ final class RdbInput {
         return bigEndian(first == 0x80 ? 4 : 8);
     }
 
-    /** A number of things that follow, each of which has at least one byte. */
+    /** A count of items that follow, each of which has at least one byte. */
     long count() {
         return available(number());
     }

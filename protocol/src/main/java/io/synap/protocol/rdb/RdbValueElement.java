@@ -10,7 +10,7 @@ import java.util.List;
 @SuppressWarnings("ArrayRecordComponent") // Values of many megabytes must not be copied, and items are not compared.
 public sealed interface RdbValueElement {
 
-    /** What an item takes beside its names and values, roughly. */
+    /** An item's rough overhead beside its names and values. */
     int OVERHEAD_BYTES = 32;
 
     /** The id of an event: two unsigned numbers. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * or the memory moves.
  */
 public final class RespArguments {
-    /** How many ranges are kept allocated between requests. */
+    /** The maximum ranges kept allocated between requests. */
     private static final int KEPT_MAX = 16 * 1024;
 
     /** The memory of a copy. */

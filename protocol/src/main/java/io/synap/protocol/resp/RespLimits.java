@@ -11,7 +11,7 @@ package io.synap.protocol.resp;
 public record RespLimits(int argumentsMax, int bulkBytesMax, int inlineBytesMax, int requestBytesMax) {
     public static final int ARGUMENTS_MAX_DEFAULT = 1024 * 1024;
     public static final int INLINE_BYTES_MAX_DEFAULT = 64 * 1024;
-    /** What a request may contain in addition to its largest argument. */
+    /** The bytes allowed in a request beside its largest argument. */
     private static final int REQUEST_BYTES_BESIDE = 256 * 1024 * 1024;
 
     /** The default limits for values up to this size. */

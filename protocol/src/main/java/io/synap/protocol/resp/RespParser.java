@@ -32,7 +32,7 @@ public final class RespParser {
     private final RespLimits limits;
     private final RespArguments arguments = new RespArguments();
     private State state = State.BEGIN;
-    /** How far parsing has come, in bytes from the request's start. */
+    /** The parse position, in bytes from the request's start. */
     private int position;
 
     private int argumentsLeft;
@@ -101,7 +101,7 @@ public final class RespParser {
         arguments.begin();
     }
 
-    /** How many bytes of the request must have arrived before it makes sense to parse again. */
+    /** The request bytes that must have arrived before parsing can continue. */
     public long bytesNeeded() {
         return switch (state) {
             case BULK -> bulkEnd();

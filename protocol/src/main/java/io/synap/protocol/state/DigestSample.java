@@ -47,7 +47,7 @@ public record DigestSample(long seed, int bits, long round) {
         return missing(number) == 0;
     }
 
-    /** How many runs later the part continues. */
+    /** The runs to skip until the part resumes. */
     private long missing(long number) {
         return (round - (number >>> RUN_BITS)) & (step() - 1);
     }

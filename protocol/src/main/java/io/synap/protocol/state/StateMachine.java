@@ -9,7 +9,7 @@ public interface StateMachine {
     /** The number of operations applied to the shard since it was created. */
     long sequence(int shard);
 
-    /** As {@link #sequence}, for figures: it does not wait for a long script, and counts its operations before they are logged. */
+    /** As {@link #sequence}, for metrics: does not wait for a long script, and counts its unlogged operations. */
     default long appliedSequence(int shard) {
         return sequence(shard);
     }

@@ -12,7 +12,7 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import java.util.List;
 
-/** What a field of a payload holds, and which arguments it becomes. */
+/** The type of a payload field, and its RESP arguments. */
 @SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum FieldType {
     KEY(STRING),

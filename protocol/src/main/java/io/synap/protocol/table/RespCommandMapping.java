@@ -58,7 +58,7 @@ public record RespCommandMapping(
             return field.required() && type != FieldType.FLAG;
         }
 
-        /** What a {@link FieldType#WORD} can be. */
+        /** Values of a {@link FieldType#WORD}. */
         public List<String> words() {
             return field.choices();
         }

@@ -13,7 +13,7 @@ import io.synap.protocol.command.Field;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Result;
 
-/** How a reply of the Redis protocol becomes a field of a result. */
+/** Converts a RESP reply to a result field. */
 @SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum RespReplyConversion {
     /** Not the reply, but the field of the payload with the same name. */

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 public record TextEncoding(Charset charset) {
     public static final TextEncoding UTF_8 = new TextEncoding(StandardCharsets.UTF_8);
 
-    /** How many bytes {@link #of} needs from the start of the text. */
+    /** The prefix length that {@link #of} needs, in bytes. */
     public static final int START_BYTES = 4;
 
     private static final int SECRET_BYTES_MAX = 1 << 20;

@@ -1,4 +1,4 @@
-/** What all modules need for their threads. */
+/** Thread functions shared by all modules. */
 @NullMarked
 package io.synap.protocol.thread;
 

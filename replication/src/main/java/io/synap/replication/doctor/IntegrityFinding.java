@@ -2,7 +2,7 @@ package io.synap.replication.doctor;
 
 /** A result of checking a data directory. */
 public record IntegrityFinding(Severity severity, String text) {
-    /** What a finding means for the next start. */
+    /** A finding's effect on the next start. */
     public enum Severity {
         /** Information only; the server starts. */
         NOTE,

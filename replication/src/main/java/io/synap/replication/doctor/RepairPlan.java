@@ -6,7 +6,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import java.util.Optional;
 
 /**
- * What a repair would keep: the plan that keeps the most operations.
+ * The repair plan that keeps the most operations.
  *
  * @param base the snapshot to start from, none for an empty state
  * @param firstSegment the first log segment that is kept, -1 for none

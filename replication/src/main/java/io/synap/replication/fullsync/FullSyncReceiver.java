@@ -39,7 +39,7 @@ public final class FullSyncReceiver implements Closeable {
 
     private static final String REPLACED = "replaced";
     private static final String DISCARDED = "discarded";
-    /** How the names of folders begin with data that was given up. */
+    /** The name prefix of folders with quarantined data. */
     public static final String DAMAGED = "damaged-";
 
     private final FileStore files;

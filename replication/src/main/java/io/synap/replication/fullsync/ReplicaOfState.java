@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param primary the address of the server that it follows, {@code host:port}; empty if it is a primary
  * @param configured what the configuration said at that time. If it says something else at a start, it has changed
  *     since, and is the later decision
- * @param replaces whether the directory gives up data that has nothing in common with that server's
+ * @param replaces whether the directory discards data that has nothing in common with that server's
  * @param completeAt before these sequences, the content is not the state of any moment, and must not be shown
  */
 public record ReplicaOfState(String primary, String configured, boolean replaces, SequenceVector completeAt) {

@@ -7,7 +7,7 @@ package io.synap.replication.history;
  * @param startedMillis milliseconds since 1970
  */
 public record ReplicationHistory(HistoryId id, Origin origin, long startedMillis) {
-    /** How a history started. */
+    /** A history's origin. */
     public sealed interface Origin {
         /** In an empty directory. */
         record Initial() implements Origin {}

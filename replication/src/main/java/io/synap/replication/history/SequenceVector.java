@@ -45,7 +45,7 @@ public final class SequenceVector {
         return sequences.clone();
     }
 
-    /** What a machine has applied. It does not wait for shards that are held for long. */
+    /** The applied sequences. It does not wait for shards that are held for long. */
     public static SequenceVector applied(StateMachine machine) {
         return of(machine::appliedSequence);
     }

@@ -28,7 +28,7 @@ public final class CommittedEntryApplier implements Closeable {
 
     private final RecordReassembler records = new RecordReassembler();
     private final RecordBuilder record = new RecordBuilder();
-    /** What the log contains. */
+    /** The logged sequences. */
     private final long[] logged;
 
     private Consumer<ShardDigest> checks = check -> {};
@@ -69,7 +69,7 @@ public final class CommittedEntryApplier implements Closeable {
         long executedIn = header.getLong();
         long entryNumber = header.getLong();
         if (executedIn != term) {
-            // What a leader has not completed is given up with its term.
+            // A leader's incomplete record is discarded with its term.
             records.clear();
             term = executedIn;
             number = 0;

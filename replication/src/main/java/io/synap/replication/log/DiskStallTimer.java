@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How long one thread has been waiting for the disk. A disk that hangs reports no error. Any thread can read it. */
+/** Times one thread's current wait for the disk. A disk that hangs reports no error. Any thread can read it. */
 final class DiskStallTimer {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskStallTimer.class);

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * How far a log is durable. Thread-safe; only one thread syncs at a time: the writer, or the syncer, or the closing writer after
- * it.
+ * The WAL's synced position. Thread-safe; only one thread syncs at a time: the writer, or the syncer, or the closing
+ * writer after it.
  */
 final class FsyncWatermark {
     private final LogRingBuffer ring;

@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 /**
- * How much space the disk has for the log. Segments reserve their space before they are used, so this is known in
+ * The disk space available to the WAL. Segments reserve their space before they are used, so this is known in
  * advance.
  */
 public enum LogCapacity {

@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-/** How a stored log ends. */
+/** The WAL's end state. */
 public sealed interface LogEnding {
     /** The log is empty. */
     record Empty() implements LogEnding {}

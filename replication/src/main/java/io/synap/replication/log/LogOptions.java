@@ -52,7 +52,7 @@ public record LogOptions(
         this(fsync, ringBytes, inlineBytesMax, appendersMax, externalBytesMax, segmentBytes, syncIntervalMillis, false);
     }
 
-    /** How much all threads together may append after each of them asked for capacity. */
+    /** The bytes that all threads together may append after their capacity checks. */
     long reserveBytes() {
         return (long) inlineBytesMax * appendersMax;
     }

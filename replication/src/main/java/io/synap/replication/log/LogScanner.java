@@ -19,7 +19,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stored log once: verifies every record and passes its operations on, up to the end of the log or the first
+ * Reads a stored log once: verifies every record and emits its operations, up to the end of the log or the first
  * error. Confined to one thread; writes nothing.
  */
 public final class LogScanner {
@@ -183,7 +183,7 @@ public final class LogScanner {
         known = synced.isAfter(known) ? synced : known;
     }
 
-    /** Checks all parts before the first one is passed on; returns the error, if any. */
+    /** Checks all parts before the first one is emitted; returns the error, if any. */
     private @Nullable String takeOperations(long record, long length) {
         int count = RecordFormat.partCount(record);
         if (!isWellFormed(record, length, count)) {

@@ -464,7 +464,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    /** Gives up the memory of a closed log, which no thread may use any more. */
+    /** Frees the memory of a closed log, which no thread may use any more. */
     public void freeMemory() {
         ring.release();
     }

@@ -277,7 +277,7 @@ public final class OperationLogTailer implements Closeable {
         return part;
     }
 
-    /** How many operations were executed atomically. */
+    /** The number of operations executed atomically. */
     public int parts() {
         return count;
     }

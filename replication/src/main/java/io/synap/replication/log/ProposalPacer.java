@@ -22,7 +22,7 @@ final class ProposalPacer {
 
     private static final long LINGER_STEP_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    /** How often an entry that waits for the one before it is checked for having become large. */
+    /** The interval of size checks for an entry that waits for its predecessor. */
     private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private int inFlight;

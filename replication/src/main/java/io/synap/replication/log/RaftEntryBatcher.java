@@ -10,7 +10,7 @@ final class RaftEntryBatcher {
     private final LogRingBuffer ring;
     private final byte[] piece;
 
-    /** How much of the next record was taken; only one outside the ring can be larger than a piece. */
+    /** The consumed bytes of the next record; only one outside the ring can be larger than a piece. */
     private long taken;
 
     RaftEntryBatcher(LogAppendBuffer input, int pieceBytesMax) {

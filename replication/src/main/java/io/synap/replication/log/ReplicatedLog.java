@@ -443,7 +443,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         entries.close();
     }
 
-    /** Gives up the memory of a closed log, which no thread may use any more. */
+    /** Frees the memory of a closed log, which no thread may use any more. */
     public void freeMemory() {
         input.ring.release();
     }

@@ -186,7 +186,7 @@ final class SegmentChain implements Closeable {
                 : Long.MAX_VALUE;
     }
 
-    /** How much space the disk has. */
+    /** The available disk space. */
     LogCapacity capacity() {
         return capacity;
     }

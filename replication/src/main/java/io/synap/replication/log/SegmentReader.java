@@ -12,7 +12,7 @@ import java.nio.file.Path;
 
 /** Reads a segment file record by record. Confined to one thread. */
 final class SegmentReader implements Closeable {
-    /** What was found at a position of the file. */
+    /** The result of a read at a file position. */
     enum Outcome {
         RECORD,
         /** Only zeros up to the end of the file. */
@@ -22,7 +22,7 @@ final class SegmentReader implements Closeable {
     }
 
     private static final long WINDOW_BYTES = 1 << 20;
-    /** How many bytes are checksummed in a search for records before only small records are tried. */
+    /** The checksum budget of a record search; beyond it only small records are tried. */
     private static final long SEARCH_BYTES_MAX = 1 << 30;
 
     private final Path path;

@@ -20,7 +20,7 @@ public interface WriteAheadLog {
     /** Runs the action when there is capacity again, or after a failure; on any thread, possibly at once. */
     void whenCapacity(Runnable wake);
 
-    /** How much space the disk has. Callers must refuse operations that do not fit before {@link #hasCapacity}. */
+    /** The available disk space. Callers must refuse operations that do not fit before {@link #hasCapacity}. */
     LogCapacity capacity();
 
     /** Whether the disk has space for a record of this size. */

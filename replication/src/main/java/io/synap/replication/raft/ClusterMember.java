@@ -22,7 +22,7 @@ public record ClusterMember(String name, String address) {
         return name + "@" + address;
     }
 
-    /** What Ratis calls it. Ratis keeps the first address that it learns for an id, so another address needs another id. */
+    /** The peer id. Ratis keeps the first address that it learns for an id, so another address needs another id. */
     RaftPeerId id() {
         return RaftPeerId.valueOf(name + "_" + Integer.toHexString(address.hashCode()));
     }

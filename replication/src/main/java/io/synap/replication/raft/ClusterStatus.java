@@ -22,7 +22,7 @@ import org.apache.ratis.protocol.GroupInfoReply;
  * @param term the highest known Raft term
  */
 public record ClusterStatus(String leader, long term, List<MemberProgress> members) {
-    /** What a member does in its cluster. */
+    /** A member's role in its cluster. */
     public enum Role {
         LEADER,
         /** It votes, and counts for the majority. */

@@ -40,7 +40,7 @@ final class MembershipMonitor implements Closeable {
 
     /** The last that were logged. Confined to the thread that checks. */
     private List<String> foreignMembers = List.of();
-    /** What the last check has found. Confined to the thread that checks. */
+    /** The result of the last check. Confined to the thread that checks. */
     private boolean wasStopped;
 
     MembershipMonitor(

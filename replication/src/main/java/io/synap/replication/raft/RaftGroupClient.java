@@ -54,7 +54,7 @@ public final class RaftGroupClient {
      */
     public record Tls(File key, File certificate, File authorities) {}
 
-    /** How far the bootstrap of a server's cluster is. */
+    /** The bootstrap stage of a server's cluster. */
     public enum BootstrapStage {
         /** The server belongs to none. */
         NONE,

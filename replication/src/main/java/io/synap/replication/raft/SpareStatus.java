@@ -7,7 +7,7 @@ package io.synap.replication.raft;
  * @param lag how many committed entries it lacks at most; -1 if that is not known
  */
 public record SpareStatus(ClusterMember member, boolean reachable, long lag, MemberCapabilities capabilities) {
-    /** How the status of the cluster shows it. */
+    /** Its entry in the cluster status. */
     public ClusterStatus.MemberProgress state() {
         return new ClusterStatus.MemberProgress(member, ClusterStatus.Role.SPARE, reachable, lag, 0);
     }

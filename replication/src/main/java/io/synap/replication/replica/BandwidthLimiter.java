@@ -18,7 +18,7 @@ final class BandwidthLimiter {
         this.freeAt = nanos.getAsLong();
     }
 
-    /** How long to wait before more is sent; 0 if it can be sent now. */
+    /** The delay before the next send; 0 if it can be sent now. */
     long pauseNanos() {
         return Math.max(0, freeAt - nanos.getAsLong());
     }

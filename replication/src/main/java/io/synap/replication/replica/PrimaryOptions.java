@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * How a server serves its replicas.
+ * A primary's replication options.
  *
  * @param bytesPerSecondMax the maximum rate for each replica; 0 for no limit
  * @param follows whether this server is a replica itself

@@ -11,7 +11,7 @@ package io.synap.replication.replica;
  */
 public record PrimaryStatus(
         String address, Stage stage, String problem, long copiedBytes, long copyBytes, long silentMillis) {
-    /** What the replica is doing. */
+    /** The replica's sync stage. */
     public enum Stage {
         CONNECTING,
         COPYING,

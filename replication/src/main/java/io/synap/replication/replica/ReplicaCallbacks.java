@@ -29,7 +29,7 @@ public interface ReplicaCallbacks {
     /** The replica's data does not match the primary's log. */
     void failed(Throwable reason);
 
-    /** What a start of this server needs to continue the time of a state that is now at this time. */
+    /** The clock to persist, so that a restart continues from this state time. */
     PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis);
 
     /** The primary has sent its {@link ReplicationClocks#offsetMillis}. */

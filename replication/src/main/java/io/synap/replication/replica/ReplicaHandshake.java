@@ -25,7 +25,7 @@ final class ReplicaHandshake {
     /**
      * The replica's first message.
      *
-     * @param replaces whether it gives up data that the primary does not have
+     * @param replaces whether it discards data that the primary does not have
      * @param asks whether it only asks if it would be accepted
      * @throws IOException if the primary has another version
      */

@@ -5,7 +5,7 @@ import java.time.Clock;
 import java.util.random.RandomGenerator;
 
 /**
- * How a server follows its primary.
+ * A replica's replication options.
  *
  * @param name names it in the primary's list
  * @param clientPorts where clients reach it

@@ -4,7 +4,7 @@ import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
 import java.util.ArrayDeque;
 
-/** What one replica was sent, and what it has acknowledged. Thread-safe. */
+/** One replica's sent and acknowledged positions. Thread-safe. */
 final class ReplicaProgress {
     /** Before every log position, also the first one of the process. */
     static final long NOTHING = -1;

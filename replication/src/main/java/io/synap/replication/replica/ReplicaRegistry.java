@@ -39,7 +39,7 @@ public final class ReplicaRegistry {
     }
 
     /**
-     * How many connected replicas have everything before a log position of this process, see {@link OperationLog}.
+     * Counts the connected replicas that acknowledged a WAL position of this process, see {@link OperationLog}.
      *
      * @param onDisk whether they must have it on disk; otherwise in their state
      */

@@ -20,7 +20,7 @@ public record ReplicaStatus(
         ReplicationLag applied,
         ReplicationLag synced,
         long silentMillis) {
-    /** What a replica is doing. */
+    /** A replica's sync stage. */
     public enum Stage {
         /** It receives a snapshot, because the log does not have everything that it lacks. */
         COPYING,

@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
 /**
- * How far a replica is behind its primary.
+ * A replica's lag behind its primary.
  *
  * @param operations the number of operations that it has not acknowledged
  * @param bytes their size in the log

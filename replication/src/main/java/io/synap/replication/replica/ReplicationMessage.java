@@ -16,7 +16,7 @@ sealed interface ReplicationMessage {
      *
      * @param name names the replica in the primary's list
      * @param times when the last operation of each shard was executed
-     * @param replaces whether it gives up data that has nothing in common with the primary's
+     * @param replaces whether it discards data that has nothing in common with the primary's
      * @param clientPorts where clients reach the replica
      * @param asks whether it only asks if it would be accepted
      */

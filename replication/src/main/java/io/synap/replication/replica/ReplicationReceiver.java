@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The replica's side: connects to the primary, and continues its log here. Confined to one thread, which calls {@link #step}
- * again and again, except {@link #status} and {@link #path}.
+ * repeatedly, except {@link #status} and {@link #path}.
  */
 public final class ReplicationReceiver implements Closeable {
     /** Opens links to the primary. */
@@ -58,7 +58,7 @@ public final class ReplicationReceiver implements Closeable {
     private @Nullable ReplicationChannel channel;
     private @Nullable FullSyncReceiver copy;
     private ReplicationMessage.@Nullable Welcome welcome;
-    /** How the time of the primary's state continues here, as of the handshake. */
+    /** The primary's state time on the local clock, as of the handshake. */
     private PersistedClock time = PersistedClock.NONE;
 
     /** Whether the record was read, but not applied, because the log has no capacity. */

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The primary's side of the link to one replica. Confined to one thread, which calls {@link #step} again and again.
+ * The primary's side of the link to one replica. Confined to one thread, which calls {@link #step} repeatedly.
  *
  * <p>It reads the log from its files, so a slow replica costs no memory, and never delays a client.
  */
@@ -30,7 +30,7 @@ public final class ReplicationSender implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationSender.class);
 
-    /** What was not sent yet is limited to this. */
+    /** The limit of buffered, unsent bytes. */
     private static final long UNSENT_BYTES_MAX = 1 << 20;
 
     private static final int FRAME_BYTES = 64 << 10;
@@ -294,7 +294,7 @@ public final class ReplicationSender implements Closeable {
         return 0;
     }
 
-    /** How long to wait before more is sent; 0 if it can be sent now. */
+    /** The delay before the next send; 0 if it can be sent now. */
     private long mayPause() {
         return channel.link().unsentBytes() >= UNSENT_BYTES_MAX ? HEARTBEAT_NANOS : limiter.pauseNanos();
     }
@@ -367,7 +367,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     /**
-     * Fills a frame with whole records, or with a part of one that is larger than a frame, after the room for its header.
+     * Fills a frame with whole records, or with a part of one that is larger than a frame, after its header.
      */
     private int fill(byte[] frame, OperationLogTailer log) throws IOException {
         int filled = ReplicationChannel.HEADER_BYTES;

@@ -105,9 +105,9 @@ public final class SnapshotReader implements Closeable {
     }
 
     /**
-     * Verifies the blocks of a shard one after another and passes them on.
+     * Verifies the blocks of a shard one after another and emits them.
      *
-     * @throws CorruptDataException if a block is invalid; the blocks before it were already passed on
+     * @throws CorruptDataException if a block is invalid; the blocks before it were already emitted
      */
     public void readShard(int shard, FileIoBuffer buffer, ItemSink sink) throws IOException {
         Entry entry = entries.get(shard);

@@ -172,7 +172,7 @@ public final class Snapshotter implements AutoCloseable {
         return failed.get();
     }
 
-    /** How often the thread has checked whether an automatic snapshot is due. */
+    /** The number of checks whether an automatic snapshot is due. */
     long polls() {
         return polls.get();
     }
@@ -186,7 +186,7 @@ public final class Snapshotter implements AutoCloseable {
         return failuresInARow > 1;
     }
 
-    /** How long the last snapshot took; 0 before the first one. */
+    /** The last snapshot's duration; 0 before the first one. */
     public long lastDurationNanos() {
         return lastDurationNanos;
     }

@@ -81,7 +81,7 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
                 .orElse(null);
     }
 
-    /** How far the current content goes in the current history and in those before it, the latest first. */
+    /** The sequences reached in the current history and in its ancestors, the latest first. */
     private Map<HistoryId, SequenceVector> reached(SequenceVector present) {
         Map<HistoryId, SequenceVector> reached = new LinkedHashMap<>();
         HistoryId wanted = history().id();

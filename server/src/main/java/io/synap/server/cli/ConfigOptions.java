@@ -102,7 +102,7 @@ final class ConfigOptions {
         return loaded;
     }
 
-    /** What the user has probably meant as settings, and what has no effect. */
+    /** Probable settings of the user that have no effect. */
     static List<String> unused(ConfigSource source, SynapConfig config, Path workingFolder) {
         List<String> warnings = new ArrayList<>();
         for (String name : List.of("config.yaml", "config.yml.txt")) {

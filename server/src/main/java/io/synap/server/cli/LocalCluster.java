@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** Supervises the members of a cluster as child processes, see {@link LocalMemberMain}. Thread-safe; each member has a thread. */
 final class LocalCluster {
     /**
-     * How a member is started and shown.
+     * A member's launch parameters.
      *
      * @param options those of {@code synap server}
      */

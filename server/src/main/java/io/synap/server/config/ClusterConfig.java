@@ -2,7 +2,7 @@ package io.synap.server.config;
 
 import java.util.List;
 
-/** The section {@code cluster}: servers that agree on every write. */
+/** The section {@code cluster}: Raft consensus on every write. */
 @ConfigSection("Servers that agree on every write, so that one of them can fail.")
 public record ClusterConfig(
         @Setting(value = "false", about = "Be a member of a cluster.")

@@ -26,7 +26,7 @@ public final class ContainerMemory {
     /** More direct memory is not subtracted: the launcher chooses more only where {@link #SHARE_PERCENT} leaves it. */
     private static final long SOCKET_BUFFERS_BYTES_MAX = 256L << 20;
 
-    /** What a member of a cluster takes besides: the classes, compiled code, threads and buffers of Ratis. */
+    /** A cluster member's overhead: the classes, compiled code, threads and buffers of Ratis. */
     private static final long MEMBER_BYTES = 96L << 20;
 
     private ContainerMemory() {}

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-/** How the leader of a cluster proves, before it answers a read, that no other member has taken over. */
+/** The leadership check that a cluster's leader makes before it serves a read. */
 public enum ReadProof {
     /** A majority has confirmed an operation that was proposed less than half a second ago. */
     LEASE,

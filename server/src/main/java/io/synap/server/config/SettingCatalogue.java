@@ -39,7 +39,7 @@ final class SettingCatalogue {
 
     private final SequencedMap<String, SettingDefinition> settings = new LinkedHashMap<>();
     private final SequencedMap<String, String> sections = new LinkedHashMap<>();
-    /** How to read and create the record of each section, by the beginning of its paths. */
+    /** The accessors and constructor of each section's record, by path prefix. */
     private final Map<String, Parts> records = new HashMap<>();
 
     private SettingCatalogue(Class<? extends Record> root) {

@@ -2,7 +2,7 @@ package io.synap.server.config;
 
 import java.util.Locale;
 
-/** What happens to a subscriber that reads too slowly. */
+/** The policy for a slow subscriber. */
 public enum SlowConsumer {
     /** It is disconnected. */
     DISCONNECT,

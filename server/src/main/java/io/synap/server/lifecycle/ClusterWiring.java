@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lets the server take part in a cluster. No state. */
 public final class ClusterWiring {
-    /** How a server becomes a member of its cluster. */
+    /** Makes a server a member of its cluster. */
     @FunctionalInterface
     interface Joining {
         /** Returns what ends the membership. */

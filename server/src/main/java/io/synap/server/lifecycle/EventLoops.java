@@ -17,15 +17,15 @@ import org.slf4j.event.Level;
 final class EventLoops {
     private static final Logger LOG = LoggerFactory.getLogger(EventLoops.class);
 
-    /** How much the log may write until the next fsync, after which it closes full segments. */
+    /** The bytes the log may write until the next fsync, which closes full segments. */
     private static final long WRITTEN_BYTES = 256L << 20;
 
     private static final long SEGMENTS_MAX = 64;
 
-    /** What an event loop opens for itself: a selector, and what wakes it. */
+    /** File descriptors per event loop: a selector and its wakeup. */
     private static final int FILES_EACH = 3;
 
-    /** What a member of a cluster opens later: its entries, and connections to the other members. */
+    /** The descriptors a cluster member opens later: its Raft log and peer connections. */
     private static final int MEMBER_FILES = 64;
 
     private EventLoops() {}

@@ -125,7 +125,7 @@ final class HttpWiring implements ServerAdmin {
         List.of(httpMetrics, webSocketMetrics, sseMetrics, mcpMetrics).forEach(telemetry::add);
     }
 
-    /** What commands use, on every transport. */
+    /** The dependencies of all handlers. */
     CommandServices services(
             AccessControl control,
             AccountAuthenticator accounts,

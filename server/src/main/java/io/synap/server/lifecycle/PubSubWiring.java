@@ -25,7 +25,7 @@ final class PubSubWiring {
         return hub;
     }
 
-    /** How much may wait for subscribers over HTTP and WebSockets. */
+    /** The backlog limits of HTTP and WebSocket subscribers. */
     static SlowSubscriberLimits channels(PubSubConfig config) {
         return new SlowSubscriberLimits(
                 config.bufferMessagesMax(), config.bufferBytesMax(), config.slowConsumer() == SlowConsumer.DROP_OLDEST);

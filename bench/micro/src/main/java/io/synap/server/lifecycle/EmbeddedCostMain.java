@@ -27,7 +27,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 
 /**
- * What a call through the embedded transport costs beyond the engine's own work: SET and GET of small values, one call
+ * The overhead of the embedded transport over the engine: SET and GET of small values, one call
  * after the other, on one thread and on two, in the threads' CPU time. Arguments: CPU
  * seconds per measurement (2), persistence (true or false).
  */

@@ -5,7 +5,7 @@ import io.synap.extension.metrics.MetricCollector;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What alert rules and their channels have done in this process, for the metrics. Thread-safe. */
+/** This process's metrics of alert rules and notification channels. Thread-safe. */
 public final class AlertCounters implements ExtensionMetrics {
     public final LongAdder evaluations = new LongAdder();
     public final LongAdder failedEvaluations = new LongAdder();

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a channel gets, in the form that Standard Webhooks recommends. Immutable.
+ * A channel's payload, in the form that Standard Webhooks recommends. Immutable.
  *
  * @param id the same at each attempt and for each channel
  */

@@ -22,7 +22,7 @@ public record AlertOrigin(
         long forMs,
         long cooldownMs) {
 
-    /** What silences are compared with. A log line cannot replace the labels of the origin. */
+    /** The labels that silences match. A log line cannot replace the labels of the origin. */
     Map<String, String> labelsWith(Map<String, String> group) {
         Map<String, String> all = new HashMap<>(group);
         all.putAll(labels);

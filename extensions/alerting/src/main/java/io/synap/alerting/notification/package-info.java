@@ -1,5 +1,5 @@
 /**
- * What follows when a condition holds, whatever the condition is: {@link io.synap.alerting.notification.AlertStateTracker} decides
+ * Notifications for any alert condition: {@link io.synap.alerting.notification.AlertStateTracker} decides
  * what is sent, and {@link io.synap.alerting.notification.NotificationDispatcher} delivers it.
  */
 @NullMarked

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a rule would send if it had run during its last window, without {@code for} and the cooldown. Immutable.
+ * A rule's simulated alerts for its last window, without {@code for} and the cooldown. Immutable.
  *
  * @param notification null if nothing would be sent
  * @param partial whether records were left out, because the time was up or the logs are not processed yet

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a rule has counted and decided: one event, so that its position, its alerts and what it must send change together.
+ * A rule's evaluation state: one event, so that its offset, alerts and outbox change atomically.
  *
  * @param origin as it was at the last evaluation, so that a deleted rule can resolve its alerts
  * @param sinceMs that of the rule for which it has counted
@@ -32,7 +32,7 @@ record AlertRuleState(
         @Nullable AlertTransitionBatch outbox) {
 
     /**
-     * What commands show. Immutable.
+     * The visible status. Immutable.
      *
      * @param evaluatedMs 0 before the first evaluation
      * @param untilMs all lines that were received before this time are evaluated

@@ -101,7 +101,7 @@ final class RequestAlertCondition implements AlertCondition {
         return millis / MINUTE_MILLIS * MINUTE_MILLIS;
     }
 
-    /** What an evaluation at the end of this minute finds. */
+    /** The matches at the end of this minute. */
     private Map<SortedMap<String, String>, AlertMatch> at(RollupQuery reading, long minute) {
         long from = minute - trigger.windowMs();
         long next = minute + MINUTE_MILLIS;
@@ -116,7 +116,7 @@ final class RequestAlertCondition implements AlertCondition {
         return findings;
     }
 
-    /** What the evaluations between two times would have found. A long outage has records only at its start and its end. */
+    /** The matches of all evaluations between two times. A long outage has records only at its start and its end. */
     private Map<SortedMap<String, String>, AlertMatch> between(long fromMillis, long toMillis) {
         long step = Math.max(MINUTE_MILLIS, minute(trigger.windowMs() / STEPS_OF_WINDOW));
         long first = minute(fromMillis);

@@ -36,7 +36,7 @@ public final class GeoLocator {
     private final String fileName;
     private volatile @Nullable Database database;
 
-    /** What the file looked like when it was read last. Guarded by this. */
+    /** The file's fingerprint at its last read. Guarded by this. */
     private String stamp = "";
 
     /**

@@ -4,7 +4,7 @@ import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.MetricCollector;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What has become of captures and replays in this process. Thread-safe. */
+/** This process's metrics of captures and replays. Thread-safe. */
 public final class ReplayCounters implements ExtensionMetrics {
     public final Captures captures = new Captures();
     public final LongAdder same = new LongAdder();

@@ -163,7 +163,7 @@ public final class RequestSnapshotStore implements HttpCapture.Sink {
         return rooms.snapshots();
     }
 
-    /** What a project keeps, and what has become of its captures in this process. */
+    /** A project's storage usage, and its capture counters in this process. */
     ObjectNode statistics(String project) {
         Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
         Tally tally = tally(project);

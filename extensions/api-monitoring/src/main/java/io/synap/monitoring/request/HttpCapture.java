@@ -22,7 +22,7 @@ public record HttpCapture(
 
     public record Captured(HttpRequestRecord record, HttpCapture capture) {}
 
-    /** What takes the captures. Thread-safe. */
+    /** Consumes the captures. Thread-safe. */
     public interface Sink {
         /** Gets those of one batch, after its records are stored, on a thread that may wait. It must not throw: the sender would repeat the batch. */
         void accept(String project, List<Captured> captures);

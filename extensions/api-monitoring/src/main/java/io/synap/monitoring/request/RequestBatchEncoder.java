@@ -36,7 +36,7 @@ public final class RequestBatchEncoder {
 
     private static final int FULL_CHARS = 1 << 20;
 
-    /** What the first record is compared with. */
+    /** The delta base of the first record. */
     static final HttpRequestRecord START = HttpRequestRecord.of(0, "", "", 0, 0);
 
     /** The bytes of the mask of changed fields. */
@@ -63,7 +63,7 @@ public final class RequestBatchEncoder {
         places.put(GeoLocation.NONE, 1);
     }
 
-    /** How many records an event has. */
+    /** An event's record count. */
     public static int count(RoomEvent<byte[]> event) {
         return Integer.parseInt(event.fields().getOrDefault(COUNT, "0"));
     }

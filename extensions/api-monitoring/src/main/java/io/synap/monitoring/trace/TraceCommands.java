@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /** The command that shows a trace. Thread-safe. */
 public final class TraceCommands {
-    /** How many further ids a search follows. */
+    /** The limit on further ids per search. */
     static final int IDS_MAX = 16;
 
     private static final int SEARCHES_MAX = 2;

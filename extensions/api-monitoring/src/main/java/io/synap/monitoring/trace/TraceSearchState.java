@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What one search has found so far, and its limits. Confined to one thread. */
+/** One search's results so far, and its limits. Confined to one thread. */
 final class TraceSearchState {
     /** A source that was cut short. */
     record Gap(String source, String reason) {}

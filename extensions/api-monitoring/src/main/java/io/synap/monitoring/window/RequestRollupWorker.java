@@ -38,7 +38,7 @@ public final class RequestRollupWorker {
     private static final long RETRY_MILLIS = 2000;
 
     /**
-     * What {@link #process} has done.
+     * The result of {@link #process}.
      *
      * @param records that it has aggregated
      * @param sealedWindows minutes, hours and days that it has completed

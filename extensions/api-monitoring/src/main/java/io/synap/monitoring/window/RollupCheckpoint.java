@@ -3,7 +3,7 @@ package io.synap.monitoring.window;
 import java.util.List;
 
 /**
- * How far a project's records are aggregated. It is stored atomically with the windows that it describes. Immutable.
+ * The rollup position in a project's records. It is stored atomically with the windows that it describes. Immutable.
  *
  * @param commit counts the commits
  * @param epoch of the room of the records

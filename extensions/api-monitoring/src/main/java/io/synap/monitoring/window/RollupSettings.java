@@ -10,7 +10,7 @@ import java.time.Duration;
 public record RollupSettings(
         Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
 
-    /** How much a project keeps of one level. */
+    /** A project's retention per resolution. */
     public record WindowRetention(Duration age, long bytes) {
         static final WindowRetention NONE = new WindowRetention(Duration.ZERO, 0);
     }

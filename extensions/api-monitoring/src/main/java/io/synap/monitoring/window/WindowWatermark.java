@@ -13,7 +13,7 @@ final class WindowWatermark {
     private static final long DOUBT_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final Clock clock;
-    /** How far the clock was ahead of the elapsed time at the last sync. */
+    /** The clock's offset from the elapsed time at the last sync. */
     private long aheadMillis;
     /** The elapsed time at that moment. */
     private long believedMillis;

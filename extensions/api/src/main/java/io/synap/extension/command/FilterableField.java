@@ -39,7 +39,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
     private static final Pattern DECIMAL = Pattern.compile("\\d{1,30}(\\.\\d{1,30})?([eE][-+]?\\d{1,2})?");
     private static final Pattern NUMBER = Pattern.compile("-?\\d{1,30}(\\.\\d{1,30})?");
 
-    /** What the rows are ordered by: a String or a Long. */
+    /** A row's sort key: a String or a Long. */
     @Nullable
     Object key(T row) {
         Object value = comparable(row);

@@ -4,7 +4,7 @@ import com.google.re2j.Pattern;
 import java.util.Map;
 
 /**
- * What is taken out of text beside secrets. Immutable.
+ * The data to redact beside secrets. Immutable.
  *
  * @param personal whether personal data is
  * @param patterns those of the operator, by the name that their placeholders get

@@ -28,7 +28,7 @@ public final class TextRedactor {
 
     private static final int VALUE_CHARS_MAX = 256;
 
-    /** What can be a secret that was found elsewhere by its name. */
+    /** A token that may repeat a secret found by its field name. */
     private static final Pattern WORD = Pattern.compile("[^\\s\"'=:,;()<>\\[\\]{}]{6,}+");
 
     private static final Pattern ORDINARY = Pattern.compile("[A-Z]?[a-z]++\\.?");
@@ -102,7 +102,7 @@ public final class TextRedactor {
         return field(InvisibleCharacterFilter.of(name), TextNode.valueOf(value)).asText();
     }
 
-    /** How many different values of each kind were replaced. */
+    /** The number of distinct redacted values, by kind. */
     public Map<String, Integer> counts() {
         return Map.copyOf(numbers);
     }

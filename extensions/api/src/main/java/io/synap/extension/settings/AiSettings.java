@@ -81,7 +81,7 @@ public record AiSettings(
         }
     }
 
-    /** What is wrong with an order of choices, each {@code NAME} or {@code NAME:MODEL}. */
+    /** Validates a fallback order of choices, each {@code NAME} or {@code NAME:MODEL}. */
     public static Optional<String> problem(List<String> choices, List<Provider> providers) {
         if (choices.size() > CHOICES_MAX || Set.copyOf(choices).size() < choices.size()) {
             return Optional.of("choose at most " + CHOICES_MAX + " providers, and each model once");

@@ -2,7 +2,7 @@ package io.synap.extension.storage;
 
 import java.util.function.UnaryOperator;
 
-/** How job types are stored, so that access control knows the queues that the server consumes before jobs have started. Stateless. */
+/** The storage names of job types, so access control knows the server-consumed queues before jobs start. Stateless. */
 public final class ServerJobQueues {
     /** It has the job types, and exists from the first use of jobs on. */
     public static final String ROOM = ReservedNames.PREFIX + "jobs";

@@ -1,6 +1,6 @@
 package io.synap.extension.storage;
 
-/** How the server treats a room or a queue of an extension. Without a trait it counts in the memory share for project data. */
+/** A storage flag of an extension's room or queue. Without a trait it counts in the memory share for project data. */
 public enum StorageTrait {
     /** If the room exists, the extensions start with the server. */
     ACTIVATES,

@@ -18,7 +18,7 @@ public final class Sha256 {
         return hex(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** How a Content-Security-Policy allows the element with this text. */
+    /** The Content-Security-Policy hash source for this element text. */
     public static String source(String text) {
         return "'sha256-" + Base64.getEncoder().encodeToString(of(text.getBytes(StandardCharsets.UTF_8))) + "'";
     }

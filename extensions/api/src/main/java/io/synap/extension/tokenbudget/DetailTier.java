@@ -44,7 +44,7 @@ public enum DetailTier implements LowerCaseEnum {
         return textTokensMax;
     }
 
-    /** How many rows of a list are worth fetching, and how many members an array or an object in a row keeps. */
+    /** The limit on a list's fetched rows, and on the members of an array or object in a row. */
     public int rowsMax() {
         return rowsMax;
     }

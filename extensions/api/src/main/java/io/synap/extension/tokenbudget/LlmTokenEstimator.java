@@ -57,7 +57,7 @@ public final class LlmTokenEstimator {
         return "[+" + missing + " chars]";
     }
 
-    /** How many digits or letters precede this one in its number or word. */
+    /** This character's index within its number or word. */
     private static int run(String text, int index, int before) {
         char each = text.charAt(index);
         char last = index == 0 ? 0 : text.charAt(index - 1);

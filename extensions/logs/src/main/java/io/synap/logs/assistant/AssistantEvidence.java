@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What is known about the subject of a query. Nothing in it is redacted yet. Immutable.
+ * The evidence on the subject of a query. Nothing in it is redacted yet. Immutable.
  *
  * @param focus the patterns that it is about, the most important first
  */
@@ -27,7 +27,7 @@ record AssistantEvidence(
         List<BottleneckDetector.Bottleneck> bottlenecks,
         Choice choice) {
 
-    /** How the focus was chosen, with the sentence that tells the reader. */
+    /** The reason for the focus, with its sentence for the reader. */
     enum Choice {
         ASKED(""),
         FITTING(" This comes closest to the question, by its words and their meaning:"),
@@ -54,7 +54,7 @@ record AssistantEvidence(
                 .toList();
     }
 
-    /** What an answer rests on, as its fields. */
+    /** An answer's sources, as its fields. */
     ObjectNode sources() {
         ObjectNode json = SnakeCaseJson.object()
                 .put("analysis", context.analysis().map(CompletedAnalysis::id).orElse(null));

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the built-in rules say about one kind of cause. Immutable.
+ * The built-in advice for one kind of cause. Immutable.
  *
  * @param rules the ids of rules of the classifier, and categories
  * @param when a regular expression that the pattern or its example must contain; null for all

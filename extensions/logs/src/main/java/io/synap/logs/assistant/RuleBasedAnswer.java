@@ -30,7 +30,7 @@ final class RuleBasedAnswer {
     private final AssistantEvidence evidence;
     private final TextRedactor redaction;
     private final StringBuilder text = new StringBuilder();
-    /** What was said about an earlier pattern, with its number. */
+    /** The advice already given, with its pattern's number. */
     private final Map<Object, Integer> said = new HashMap<>();
 
     private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redaction) {

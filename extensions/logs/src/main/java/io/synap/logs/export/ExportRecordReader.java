@@ -37,7 +37,7 @@ final class ExportRecordReader {
     private final LogRecordQuery query;
     private final Predicate<Found> text;
     private final long receivedMillisMax;
-    /** How many an analysis has read; later ones are not its records. */
+    /** The analysis' record count; later records are not part of it. */
     private final long countMax;
 
     private ExportRecordReader(
@@ -67,7 +67,7 @@ final class ExportRecordReader {
                 analysis.report().summary().records());
     }
 
-    /** How many records of an analysis are no longer stored; empty if {@code goesOn} has ended the count. */
+    /** The number of an analysis' records that are no longer stored; empty if the count was cancelled. */
     OptionalLong missing(BooleanSupplier goesOn) {
         RoomInfo room = rooms.records().info();
         // A room of records starts with a mark, which is removed at once.

@@ -96,7 +96,7 @@ public final class LogIngester {
         }
     }
 
-    /** How many lines have had this problem so far. */
+    /** The count of lines with this problem so far. */
     public long counted(IngestProblem problem) {
         return counted.getOrDefault(problem, 0L);
     }
@@ -106,12 +106,12 @@ public final class LogIngester {
         return pendingBytes;
     }
 
-    /** How many lines were added since the last commit. */
+    /** The number of lines added since the last commit. */
     public long pendingLines() {
         return pendingLines;
     }
 
-    /** How many batches are complete and not appended. */
+    /** The number of complete, unappended batches. */
     public int pendingBatches() {
         return batches.size();
     }

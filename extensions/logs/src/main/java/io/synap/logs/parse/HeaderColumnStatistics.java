@@ -19,7 +19,7 @@ final class HeaderColumnStatistics {
     private static final double MOST_FOR_TAGS = 0.75;
     private static final double MOST_FOR_SEPARATORS = 0.97;
 
-    /** How many lines have each thing in one column. */
+    /** One column's line counts, by feature. */
     private static final class Counts {
         private final short[] kinds = new short[Kind.values().length];
         private int lines;
@@ -127,7 +127,7 @@ final class HeaderColumnStatistics {
         return new LineHeaderLayout(separator, message, message == count ? ' ' : separator);
     }
 
-    /** How many stand before the last field that can be the message. That is not empty, and not the JSON that zap appends. */
+    /** Counts separators before the last possible message. That is not empty, and not the JSON that zap appends. */
     private static int separators(String line, char separator) {
         int count = 0;
         int last = -1;

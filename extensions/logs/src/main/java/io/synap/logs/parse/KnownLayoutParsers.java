@@ -195,7 +195,7 @@ final class KnownLayoutParsers {
         return true;
     }
 
-    /** What nginx appends to a message depends on the request, so it would split the patterns. */
+    /** The suffix that nginx appends depends on the request, so it would split the patterns. */
     private static void takeRequest(LogEntryBuilder entryBuilder) {
         String text = entryBuilder.message;
         int start = text.indexOf(", client: ");

@@ -19,7 +19,7 @@ final class LogEntryBuilder {
     /** The format of a text that is the message alone, because its protocol has the time or the level. */
     static final String MESSAGE = "message";
 
-    /** What is left of the first line. */
+    /** The rest of the first line. */
     String message;
 
     String format = ParsedLogEntry.UNPARSED;
@@ -109,7 +109,7 @@ final class LogEntryBuilder {
         }
     }
 
-    /** What the protocol knows wins over what the text says. */
+    /** Protocol metadata overrides values from the text. */
     ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
         Map<String, String> all = fields;
         if (!first.attributes().isEmpty()) {

@@ -125,7 +125,7 @@ public final class LogLineReader {
         System.arraycopy(buffer, position, line, offset, count);
     }
 
-    /** How many lines were longer than {@link #LINE_BYTES_MAX}. */
+    /** The number of lines longer than {@link #LINE_BYTES_MAX}. */
     public long cutLines() {
         return cutLines;
     }

@@ -20,7 +20,7 @@ public final class LogStreamParser {
     /** The log of a container mixes standard output and standard error, and an entry has the lines of only one of them. */
     private static final class Output {
         final MultilineDetector entries = new MultilineDetector();
-        /** What the rest of its last entry inherits. */
+        /** The fields that a continuation inherits. */
         final LogEntryBuilder last = new LogEntryBuilder("");
     }
 
@@ -189,7 +189,7 @@ public final class LogStreamParser {
         to.spanId = from.spanId;
     }
 
-    /** What it has learned, in at most 256 characters. */
+    /** The learned state, in at most 256 characters. */
     public String save() {
         // A capital letter tells that the last line was of standard error.
         String orders = output == error ? "DM" : "dm";

@@ -12,7 +12,7 @@ import java.time.ZoneOffset;
  * 1970 or after 2261. An instance has the parts of the time that it found last; it is confined to one thread.
  */
 public final class TimestampParser {
-    /** How the date is written. */
+    /** The date format. */
     enum Shape {
         NO_DATE,
         /** 2026-03-01, 2026.03.01 */

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
-/** What this process has asked of AI providers, for the metrics. No label names a model: projects can choose any. Thread-safe. */
+/** This process's metrics of AI provider calls. No label names a model: projects can choose any. Thread-safe. */
 public final class AiCounters implements ExtensionMetrics {
     /** Those of one provider. */
     public static final class Calls {

@@ -1,7 +1,7 @@
 package io.synap.logs.store;
 
 /**
- * What a project may keep of its analyses. Immutable.
+ * A project's analysis retention limits. Immutable.
  *
  * @param bytesMax of their states and compressed results
  */

@@ -2,7 +2,7 @@ package io.synap.logs.store;
 
 import java.util.Locale;
 
-/** What can go wrong with a line. Each source counts them, and so do the metrics. */
+/** A line's ingest error type. Each source counts them, and so do the metrics. */
 public enum IngestProblem {
     /** The line or its attributes were too long, and the rest is lost. */
     CUT,

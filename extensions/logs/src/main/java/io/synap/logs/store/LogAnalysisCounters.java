@@ -10,14 +10,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** What log analysis has done in this process, for the metrics. No label names a project or a source. Thread-safe. */
+/** This process's metrics of log analysis. No label names a project or a source. Thread-safe. */
 public final class LogAnalysisCounters implements ExtensionMetrics {
     /** Accepted lines, by protocol. */
     public final Map<String, LongAdder> received = new ConcurrentHashMap<>();
 
     public final Map<IngestProblem, LongAdder> problems = new EnumMap<>(IngestProblem.class);
 
-    /** How often a sender was refused or had to wait, because the backlog was full. */
+    /** Counts the times that a full backlog rejected or delayed a sender. */
     public final LongAdder throttled = new LongAdder();
 
     /** Lines that the worker has parsed and mined. */
@@ -31,7 +31,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
 
     public final LongAdder checkpoints = new LongAdder();
 
-    /** How often the worker had to load a project again after an error. */
+    /** Counts the worker's project reloads after an error. */
     public final LongAdder workerErrors = new LongAdder();
 
     /** The heap of the projects that the worker has loaded. */
@@ -64,7 +64,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     /** Records that were added to the search index. */
     public final LongAdder indexed = new LongAdder();
 
-    /** How often the index was lost or damaged. */
+    /** Counts index losses and corruptions. */
     public final LongAdder indexRebuilds = new LongAdder();
 
     public final AtomicLong indexBytes = new AtomicLong();

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** What the commands and the sources of one server work on. Thread-safe. */
+/** The projects, shared by a server's commands and sources. Thread-safe. */
 public record LogProjectStore(
         SynapClient client,
         MetadataStore catalogue,
@@ -97,7 +97,7 @@ public record LogProjectStore(
         catalogue.put(MetadataStore.PROJECTS, project.id(), "", project);
     }
 
-    /** How many records of requests a project keeps. */
+    /** A project's retention of request records. */
     public RoomSettings requestRetention(LogProjectDefinition project) {
         long own = project.retentionBytes() == 0 ? Long.MAX_VALUE : project.retentionBytes();
         return RoomSettings.unchanged()

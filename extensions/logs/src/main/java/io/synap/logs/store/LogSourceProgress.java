@@ -3,7 +3,7 @@ package io.synap.logs.store;
 import java.util.Map;
 
 /**
- * What the worker has processed of a source or a file. Immutable.
+ * The worker's progress in a source or a file. Immutable.
  *
  * @param entries fewer than the lines if some are joined
  * @param bytes of the lines in UTF-8, without their ends

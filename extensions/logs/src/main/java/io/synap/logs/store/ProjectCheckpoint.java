@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How far the stored patterns and counts of a project are. It is written atomically with them. Immutable.
+ * The position of a project's stored patterns and counts. It is written atomically with them. Immutable.
  *
  * @param number counts the checkpoints of the project
  * @param inputOffset the committed offset: the first event of the input that is not counted

@@ -1,4 +1,4 @@
-/** What log analysis keeps in the server's rooms, and how it is encoded. */
+/** The data of log analysis in the server's rooms, and its encoding. */
 @NullMarked
 package io.synap.logs.store;
 

@@ -1,4 +1,4 @@
-/** How a member of a cluster forwards requests and connections to its leader, whatever their protocol. */
+/** Request and connection forwarding from a cluster member to its leader, for all protocols. */
 @NullMarked
 package io.synap.server.cluster.forwarding;
 

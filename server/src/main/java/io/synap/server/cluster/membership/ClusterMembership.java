@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /** Runs the Raft node, and applies its role changes to the data node. Thread-safe. */
 public final class ClusterMembership implements AutoCloseable {
     /**
-     * What a membership needs from the rest of the server.
+     * The dependencies on the rest of the server.
      *
      * @param capabilities its version and limits
      * @param replication serves full syncs to other members
@@ -231,12 +231,12 @@ public final class ClusterMembership implements AutoCloseable {
         return dependencies.config().node();
     }
 
-    /** How often this member was told of another leader. */
+    /** The leader changes that this member has seen. */
     public long leaderChanges() {
         return leaderChanges.sum();
     }
 
-    /** How often each member has told this leader that its data differs. */
+    /** The divergence reports to this leader, counted by member. */
     public Map<String, Long> divergenceReports() {
         return divergenceDetector.reports();
     }

@@ -40,7 +40,7 @@ final class ClusterTimeResolver {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterTimeResolver.class);
 
-    /** How long the other members can take when a majority has answered. */
+    /** The timeout for the other members after a quorum has responded. */
     private static final long REST_MILLIS_MAX = 1_000;
 
     private ClusterTimeResolver() {}

@@ -51,7 +51,7 @@ final class DivergenceDetector implements AutoCloseable {
     private final ArrayDeque<Check> matched = new ArrayDeque<>();
     /** The last check in which it had not. */
     private volatile @Nullable Check mismatch;
-    /** How many checks of the present leader have matched in a row. Confined to the thread that applies entries. */
+    /** Consecutive matching checks of the current leader. Confined to the thread that applies entries. */
     private int consecutiveMatches;
 
     private long comparedTerm;
@@ -80,7 +80,7 @@ final class DivergenceDetector implements AutoCloseable {
         return mismatch != null;
     }
 
-    /** How often each member has told this leader that its data differs. */
+    /** The divergence reports to this leader, counted by member. */
     Map<String, Long> reports() {
         return reports;
     }

@@ -45,7 +45,7 @@ public final class MemberFullSync implements AutoCloseable {
     private final Consumer<String> sourceToken;
     private final Runnable restart;
     private final CountDownLatch closing = new CountDownLatch(1);
-    /** How often the member whose data is copied did not answer. Confined to the thread that copies, as the following. */
+    /** Missed responses of the full sync's source. Confined to the sync thread, like the following fields. */
     private int misses;
 
     private boolean hasLoggedStandby;

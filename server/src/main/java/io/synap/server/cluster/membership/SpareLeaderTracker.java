@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SpareLeaderTracker implements Closeable {
     /**
-     * What the leader has said.
+     * The leader's response.
      *
      * @param index the entry up to which it had applied everything
      * @param nanos when it was asked

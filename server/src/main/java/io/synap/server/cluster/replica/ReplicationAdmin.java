@@ -2,7 +2,7 @@ package io.synap.server.cluster.replica;
 
 import java.util.concurrent.CompletionStage;
 
-/** What administrators see of replication, and what they can change. Implementations are thread-safe, and never block. */
+/** The admin operations of replication. Implementations are thread-safe, and never block. */
 public interface ReplicationAdmin {
     ReplicationState state();
 

@@ -58,7 +58,7 @@ final class ReplicationPortLookup {
                 line.append((char) next);
             }
         } catch (SocketException reset) {
-            // A port for replicas closes the connection without reading the question.
+            // A port for replicas closes the connection without reading the request.
         }
         return line.toString();
     }

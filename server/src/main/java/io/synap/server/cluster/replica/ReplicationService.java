@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /** Replication of this server: its replicas, the primary that it follows, and the commands that change this. Thread-safe. */
 public final class ReplicationService implements ReplicationAdmin {
     /**
-     * What replication needs from the rest of the server.
+     * The dependencies on the rest of the server.
      *
      * @param vertx its own event loop, which ends with it
      * @param isMember whether the server belongs to a cluster, which decides about roles
@@ -61,7 +61,7 @@ public final class ReplicationService implements ReplicationAdmin {
     private static final Executor BACKGROUND =
             task -> Thread.ofVirtual().name("synap-replication").start(task);
 
-    /** How long a server that stops waits for its replicas. */
+    /** The timeout for replicas at shutdown. */
     private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

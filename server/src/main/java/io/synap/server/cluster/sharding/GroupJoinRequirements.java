@@ -4,7 +4,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
-/** What the first group requires of a group that is added, beside that it has no data. Implementations are thread-safe. */
+/** Group 1's preconditions for a new shard group, besides being empty. Implementations are thread-safe. */
 public interface GroupJoinRequirements {
     /** On the leader of the first group. */
     void offer(DataOutputStream out) throws IOException;

@@ -55,7 +55,7 @@ final class MigrationSource {
     private final NativeBuffer chunk = new NativeBuffer(MigrationCommitter.CHUNK_BYTES_MAX);
     private int filled;
 
-    /** What the other group has answered last. */
+    /** The target's last reported step. */
     private long step;
 
     // What the frames so far have reached.

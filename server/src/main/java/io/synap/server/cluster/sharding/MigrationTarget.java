@@ -36,7 +36,7 @@ final class MigrationTarget {
     /** The response to {@link #BEGIN} if this group has got the shard before. */
     static final long ALREADY_MIGRATED = -1;
 
-    /** What follows a chunk. */
+    /** Action after a chunk. */
     static final int THEN_NOTHING = 0;
 
     static final int THEN_LOAD = 1;

@@ -27,7 +27,7 @@ final class ShardGroupPoller {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupPoller.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** How far the time catches up in one round: ten percent. */
+    /** The clock slew per round: ten percent. */
     private static final long SLEW_MILLIS = INTERVAL_MILLIS / 10;
 
     private final DataNode node;

@@ -189,12 +189,12 @@ public final class AccountDirectory {
         return List.copyOf(roles.values());
     }
 
-    /** What a user may do who is enabled. */
+    /** An enabled user's permissions. */
     EffectivePermissions rightsOf(User user) {
         return rights.computeIfAbsent(user.name(), name -> EffectivePermissions.of(grantsOf(user), name));
     }
 
-    /** What a user may do who is enabled, by the user's own grants and those of the roles. */
+    /** An enabled user's own grants and those of its roles. */
     public List<PermissionGrant> grantsOf(User user) {
         List<PermissionGrant> grants = new ArrayList<>(user.grants());
         for (String name : user.roles()) {
@@ -206,7 +206,7 @@ public final class AccountDirectory {
         return grants;
     }
 
-    /** What a key may do; null if its owner was removed or disabled. */
+    /** A key's permissions; null if its owner is gone or disabled. */
     @Nullable
     EffectivePermissions rightsOf(ApiKey key) {
         if (key.user().isEmpty()) {

@@ -34,7 +34,7 @@ public final class AccountWriter {
     private static final int PASSWORD_CHARS_MAX = 1024;
     private static final int WAITING_MAX = 1_000;
 
-    /** How often a change begins, if other shard groups change accounts at the same time. */
+    /** The attempt limit for a change that conflicts with those of other shard groups. */
     private static final int ATTEMPTS_MAX = 8;
     /** Lets people and secret scanners recognise a key. */
     private static final String KEY_PREFIX = "synap_";
@@ -45,7 +45,7 @@ public final class AccountWriter {
     public record Author(String user, String address) {}
 
     /**
-     * What an API key will be, see {@link ApiKey}.
+     * The parameters of a new {@link ApiKey}.
      *
      * @param seconds its lifetime; 0 if it does not expire
      */

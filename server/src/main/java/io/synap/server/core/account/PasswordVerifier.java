@@ -35,7 +35,7 @@ final class PasswordVerifier implements AutoCloseable {
     /** By the names of users; at most one for each user. */
     private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
-    /** How many logins of an address wait. */
+    /** Queued logins by address. */
     private final Map<String, Integer> waiting = new ConcurrentHashMap<>();
 
     private final ThreadPoolExecutor thread = new ThreadPoolExecutor(

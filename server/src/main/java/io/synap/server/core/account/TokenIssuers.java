@@ -50,7 +50,7 @@ final class TokenIssuers {
         return parts.length == PARTS && parts[0].equals(USER) ? parts[2] : "";
     }
 
-    /** What an issuer may do; null if it is not valid any more. */
+    /** An issuer's permissions; null if no longer valid. */
     @Nullable
     EffectivePermissions rightsOf(String issuer, AccountDirectory now, long nowMillis) {
         String[] parts = issuer.split("/", PARTS);

@@ -41,7 +41,7 @@ public final class ResourceAccessFilter {
         return rights.isUnlimited() ? ALL : new ResourceAccessFilter(command, rights);
     }
 
-    /** What the client may do in general. */
+    /** The client's overall permissions. */
     public EffectivePermissions rights() {
         return rights;
     }

@@ -7,7 +7,7 @@ import io.synap.server.core.metrics.PerEventLoopMetrics;
 import java.util.Collection;
 import java.util.List;
 
-/** How consumers have processed messages and events, summed over queues and rooms. Thread-safe. */
+/** Consumer processing metrics, summed over queues and rooms. Thread-safe. */
 final class ConsumerProcessingMetrics implements MetricSource {
     private final List<PerResourceMetrics> families;
     final PerEventLoopMetrics<Histogram> durations = new PerEventLoopMetrics<>(Histogram::ofWork);

@@ -35,7 +35,7 @@ public final class CommandMetricsRecorder {
         void done(Status status, long nanos, byte @Nullable [] subject, @Nullable RequestSpan span);
     }
 
-    /** How a command ended. */
+    /** A command's outcome. */
     public enum Status {
         OK,
         /** It read a key that does not exist, or found nothing to receive. */

@@ -20,7 +20,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     private @Nullable String subscriptionName;
     private boolean deferred;
 
-    /** What a command subscribes to, for the counters: the first part of its name. */
+    /** The subscription kind for the counters: the first part of the command name. */
     public static String kindOf(String command) {
         int dot = command.indexOf('.');
         return dot < 0 ? command : command.substring(0, dot);
@@ -114,7 +114,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         return deferred;
     }
 
-    /** How long the request has waited elsewhere before this call began. */
+    /** The request's wait time elsewhere before this call began. */
     protected long waitedMillis() {
         return 0;
     }

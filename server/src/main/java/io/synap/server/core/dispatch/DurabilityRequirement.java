@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutMillis how long the answer waits for them
  */
 public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMillis) {
-    /** What the server's configuration says. */
+    /** The server's configured durability. */
     public static final DurabilityRequirement DEFAULT = new DurabilityRequirement(false, 0, 0);
 
     /** A server has at most so many replicas. */

@@ -152,7 +152,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
         return known != null && known.waits();
     }
 
-    /** How it counts in the client's quota, as far as its command is known. */
+    /** Its rate limit class, as far as its command is known. */
     public final RateLimitClass requestClass() {
         CommandSpec known = command;
         return known == null ? RateLimitClass.GENERAL : known.requestClass();
@@ -249,7 +249,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** Whether the handler has deferred the reply. */
     protected abstract boolean isDeferred();
 
-    /** What must be certain about its writes before it is sent, beyond the server's fsync policy. */
+    /** The durability that its writes need before it is sent, beyond the fsync policy. */
     protected DurabilityRequirement durability() {
         return DurabilityRequirement.DEFAULT;
     }
@@ -287,7 +287,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** Turns the reply into an error. */
     protected abstract void fail(ErrorCode code, String detail);
 
-    /** How long the client must wait after the error; 0 if that is not known. */
+    /** The client's retry delay after the error; 0 if unknown. */
     public final long retrySeconds() {
         return retrySeconds;
     }

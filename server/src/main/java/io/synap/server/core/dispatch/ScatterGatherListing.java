@@ -58,7 +58,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     }
 
     /**
-     * What the client may see of a page.
+     * A page, filtered by permissions.
      *
      * @param last the name that the next page follows; null if there is none
      */

@@ -10,7 +10,7 @@ import java.util.List;
 public final class ScatterGatherNames {
     private static final long BYTES_MAX = 8L << 20;
 
-    /** What a name needs on the heap beside its bytes. */
+    /** The heap overhead of a name. */
     private static final int OVERHEAD_BYTES = 40;
 
     private final List<Bytes> names = new ArrayList<>();

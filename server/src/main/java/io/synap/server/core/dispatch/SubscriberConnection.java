@@ -31,7 +31,7 @@ public interface SubscriberConnection {
      */
     byte[] eventHead(@Nullable String name);
 
-    /** How many events may be sent now, without regard to credit. */
+    /** The current event capacity, ignoring credit. */
     int eventCapacity();
 
     /** Resumes the sink when there is space for events again. */

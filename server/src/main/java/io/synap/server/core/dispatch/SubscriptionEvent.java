@@ -33,7 +33,7 @@ public abstract class SubscriptionEvent {
         return cursor;
     }
 
-    /** How much credit it uses; 0 for events about the subscription itself. */
+    /** Its credit cost; 0 for events about the subscription itself. */
     public int credit() {
         return 1;
     }

@@ -110,7 +110,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
         return asked;
     }
 
-    /** How many events may be sent; negative for no limit. */
+    /** The credit in events; negative for no limit. */
     public static long credit(RequestParameters arguments) {
         if (!arguments.has(CommonFields.CREDIT)) {
             return ConnectionEventSink.UNBOUNDED;

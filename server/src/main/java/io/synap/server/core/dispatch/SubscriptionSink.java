@@ -12,7 +12,7 @@ public interface SubscriptionSink {
     EventExecutor loop();
 
     /**
-     * How many events may be sent now. If there is no space, because credit is used up or the client reads too slowly,
+     * The current event capacity. If there is no space, because credit is used up or the client reads too slowly,
      * {@link LiveSubscription#resume} is called when there is space again.
      */
     int capacity();

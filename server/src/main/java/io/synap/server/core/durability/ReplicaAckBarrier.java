@@ -24,7 +24,7 @@ public final class ReplicaAckBarrier {
     private static final Comparator<Waiter> ORDER =
             Comparator.<Waiter>comparingLong(each -> each.position).thenComparingLong(each -> each.number);
 
-    /** What an action waits for, beside its position. */
+    /** The replica acks that an action needs. */
     private record Level(int replicas, boolean onDisk) {}
 
     /** A waiting action. */
@@ -80,7 +80,7 @@ public final class ReplicaAckBarrier {
     }
 
     /**
-     * How many connected replicas have everything before a log position.
+     * The number of connected replicas that have acked a log position.
      *
      * @param onDisk whether they must have it on disk; otherwise in their state
      */

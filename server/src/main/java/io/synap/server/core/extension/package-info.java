@@ -1,4 +1,4 @@
-/** What the installed extensions declare, for the core, which imports none of them. */
+/** The installed extensions' declarations for the core, which imports none of them. */
 @NullMarked
 package io.synap.server.core.extension;
 

@@ -16,7 +16,7 @@ final class HookIdentity implements ClientIdentity {
     private final HookSettings settings;
     private final Clock clock;
 
-    /** What the operator permits to a user that the backend names; null if the client's own rights are the limit. */
+    /** The configured permissions of a user that the backend names; null if the client's own are the limit. */
     private final @Nullable EffectivePermissions permitted;
 
     private volatile @Nullable CachedPermissions known;

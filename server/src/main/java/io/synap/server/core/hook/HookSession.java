@@ -33,7 +33,7 @@ public final class HookSession {
 
     private final HookClient hookClient;
 
-    /** What every call says about the client. */
+    /** The client fields of every hook call. */
     private final ObjectNode client;
 
     private State state;
@@ -180,7 +180,7 @@ public final class HookSession {
         return hookRequest.setAll(client);
     }
 
-    /** What the connect hook has said about the client; null if nothing. */
+    /** The client info from the connect hook; null if none. */
     public @Nullable JsonNode info() {
         return connectResponse == null ? null : connectResponse.info();
     }

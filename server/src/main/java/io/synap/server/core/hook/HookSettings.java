@@ -5,7 +5,7 @@ import io.synap.server.core.security.PermissionGrant;
 import java.util.List;
 
 /**
- * What the section {@code realtime} of the configuration says. Immutable.
+ * The configuration section {@code realtime}. Immutable.
  *
  * @param url empty if there are no hooks
  * @param auditRoom stays hidden from the users that the backend names

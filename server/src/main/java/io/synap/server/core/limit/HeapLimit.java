@@ -33,7 +33,7 @@ public final class HeapLimit {
     /** The growth after which another full collection is worth its pause, in percent of the heap. */
     private static final int GROWTH_PERCENT = 4;
 
-    /** How long refusals rely on a measurement. */
+    /** The TTL of a measurement, for refusals. */
     private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Null in a program that runs the server itself, because that program owns the heap. */

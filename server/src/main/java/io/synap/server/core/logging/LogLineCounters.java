@@ -14,12 +14,12 @@ public final class LogLineCounters {
         dropped.add(droppedLines);
     }
 
-    /** How many lines the output has accepted. */
+    /** The lines that the output has accepted. */
     public long written() {
         return written.sum();
     }
 
-    /** How many lines are lost, because the queue was full or a collector has refused them. */
+    /** The lines dropped because the queue was full or a collector refused them. */
     public long dropped() {
         return dropped.sum();
     }

@@ -6,7 +6,7 @@ import java.util.concurrent.CountDownLatch;
 
 /** Where the lines of a {@link AsyncLogAppender} are written. Confined to the queue's thread. */
 interface LogLineOutput {
-    /** How long the queue batches lines before it writes them. */
+    /** The linger time of a batch of lines. */
     default long lingerMillis() {
         return 0;
     }

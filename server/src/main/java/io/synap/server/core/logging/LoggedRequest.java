@@ -8,7 +8,7 @@ public interface LoggedRequest {
     /** Empty for none. */
     String requestId();
 
-    /** What connects the request with the lines of other programs; empty for nothing. */
+    /** The ID that correlates the request with other programs' logs; empty for none. */
     String correlationId();
 
     /** Null if the request is not traced. */

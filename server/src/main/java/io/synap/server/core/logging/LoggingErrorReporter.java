@@ -31,7 +31,7 @@ final class LoggingErrorReporter implements StatusListener {
                 null));
     }
 
-    /** What Logback reports, such as a full disk. */
+    /** A Logback status, such as a full disk. */
     @Override
     public void addStatusEvent(Status status) {
         if (status.getLevel() == Status.ERROR) {

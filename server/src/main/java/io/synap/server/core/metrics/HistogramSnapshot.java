@@ -77,7 +77,7 @@ public final class HistogramSnapshot {
         return combined(other, 1);
     }
 
-    /** What was added after an earlier state. That of a metric which was deleted since then has other bounds, and does not count. */
+    /** The delta since an earlier snapshot. One of a metric that was since deleted has other bounds, and is ignored. */
     @SuppressWarnings("ReferenceEquality") // The array is the identity of the series.
     public HistogramSnapshot since(HistogramSnapshot earlier) {
         return earlier.bounds == bounds ? combined(earlier, -1) : this;

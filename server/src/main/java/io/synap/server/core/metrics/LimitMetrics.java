@@ -2,7 +2,7 @@ package io.synap.server.core.metrics;
 
 import io.synap.server.core.limit.LimitHitCounter;
 
-/** How often limits were reached. Stateless. */
+/** Counts of limit hits. Stateless. */
 final class LimitMetrics implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {

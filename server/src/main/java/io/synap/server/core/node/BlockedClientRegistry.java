@@ -43,7 +43,7 @@ public final class BlockedClientRegistry {
     /** The maximum memory of all waiters in bytes. A single command can name hundreds of thousands of rooms. */
     static final long BYTES_MAX = 32L * 1024 * 1024;
 
-    /** How many waiters of a queue are woken in a row at most; each of them wakes another if messages are left. */
+    /** The limit of a queue's waiters woken in a row; each of them wakes another if messages are left. */
     static final int WOKEN_MAX = 64;
 
     /** Tells which queues have messages; called without a lock. */

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What all members of a cluster understand, so that they can be upgraded one after the other. Thread-safe.
+ * The format version that all cluster members support, for rolling upgrades. Thread-safe.
  *
  * <p>A version that adds something to the operations or to the data, which earlier ones cannot read, has a higher {@link #MAX}, and
  * adds it only if {@link #allows} says so. The leader raises the level when all members understand a higher one. The level is part of

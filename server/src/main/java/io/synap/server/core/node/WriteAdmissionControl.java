@@ -37,7 +37,7 @@ final class WriteAdmissionControl {
      */
     private static final int ROUNDS_MAX = 4;
 
-    /** How much a transaction that has written may add beyond the limit, if nothing can be evicted for it. */
+    /** The overcommit limit of a transaction that has written, if nothing can be evicted for it. */
     private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
 
     /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
@@ -61,7 +61,7 @@ final class WriteAdmissionControl {
 
     private long nanosRead;
 
-    /** What transactions have overcommitted since {@link #evictOvercommitted}. */
+    /** The bytes overcommitted since {@link #evictOvercommitted}. */
     private long overcommittedBytes;
 
     WriteAdmissionControl(DataNode node, KeyEvictor eviction) {

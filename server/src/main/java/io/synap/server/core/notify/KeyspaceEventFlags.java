@@ -30,7 +30,7 @@ public record KeyspaceEventFlags(int bits) {
 
     private static final int CHANNELS = KEYSPACE | KEYEVENT;
     private static final String USUAL_LETTERS = "g$lshzxetd";
-    /** What the letter A stands for. */
+    /** The flags of the alias A. */
     private static final int USUAL = bits(USUAL_LETTERS);
 
     private static int bit(char letter) {

@@ -51,7 +51,7 @@ final class PerformanceAssessment {
     final List<Finding> findings = new ArrayList<>();
 
     private final PerformanceConfig config;
-    /** What has enough evidence to be compared with a threshold. */
+    /** The metrics with enough samples for a threshold check. */
     private final List<Metric> judged = new ArrayList<>();
 
     PerformanceAssessment(

@@ -167,7 +167,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         alerts.accept(report);
     }
 
-    /** How many findings each metric has. Not for event loops. */
+    /** The finding count by metric. Not for event loops. */
     public Map<String, Long> findings() {
         return assess().findings.stream()
                 .collect(Collectors.groupingBy(PerformanceAssessment.Finding::metric, Collectors.counting()));

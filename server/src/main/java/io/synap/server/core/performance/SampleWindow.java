@@ -89,7 +89,7 @@ record SampleWindow(Sample from, Sample to) {
         return all;
     }
 
-    /** What was added to each series of a counter or a histogram. */
+    /** The delta of each series of a counter or a histogram. */
     Map<SortedMap<String, String>, HistogramSnapshot> added(CustomMetrics.Metric metric) {
         return added(
                 from.custom().stream()

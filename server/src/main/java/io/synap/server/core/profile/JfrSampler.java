@@ -41,7 +41,7 @@ enum JfrSampler {
         };
     }
 
-    /** What a sample stands for, in the {@link #unit}. */
+    /** A sample's weight, in the {@link #unit}. */
     long weight(RecordedEvent sample) {
         return switch (this) {
             case CPU_TIME -> sample.getDuration("samplingPeriod").toNanos() / 1000;

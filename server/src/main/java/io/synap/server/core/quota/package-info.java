@@ -1,4 +1,4 @@
-/** How many requests a client may send: the server's rate limits. Knows no transport and no command. */
+/** The server's per-client rate limits. Independent of transports and commands. */
 @NullMarked
 package io.synap.server.core.quota;
 

@@ -47,7 +47,7 @@ public interface ClientIdentity {
         return false;
     }
 
-    /** What it may do at this moment; nothing if it is not valid. */
+    /** Its current permissions; none if it is not valid. */
     EffectivePermissions rights();
 
     /**

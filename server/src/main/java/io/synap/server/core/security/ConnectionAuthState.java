@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionAuthState {
     private volatile String host;
     private volatile ClientIdentity identity;
-    /** What the client was allowed to do at the last look. */
+    /** The client's permissions at the last check. */
     private EffectivePermissions seen;
 
     private @Nullable String credentials;
@@ -73,7 +73,7 @@ public final class ConnectionAuthState {
         return host.isEmpty();
     }
 
-    /** How much the client may send, if that is limited; null until its first request. */
+    /** The client's rate limiter, if any; null until its first request. */
     public @Nullable ClientRateLimiter quota() {
         return quota;
     }

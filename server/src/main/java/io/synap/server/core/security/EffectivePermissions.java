@@ -29,7 +29,7 @@ public final class EffectivePermissions {
     private static final String USER = "${user}";
     private static final String GLOB_CHARACTERS = "\\*?[]";
     /**
-     * What can stand for other characters in patterns of keys and of channels. A class with an escape or an open range
+     * The wildcards in patterns of keys and of channels. A class with an escape or an open range
      * can go on after its first closing bracket, so all the rest counts as part of it.
      */
     private static final Pattern WILDCARDS = Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?>#]", Pattern.DOTALL);
@@ -61,7 +61,7 @@ public final class EffectivePermissions {
 
     private final List<PermissionGrant> grants;
     private final String user;
-    /** What these rights cannot exceed; null if there is no limit. */
+    /** The upper bound of these permissions; null for none. */
     private final @Nullable EffectivePermissions limit;
     /** A room that is not for this client; empty if there is none. */
     private final String hiddenRoom;
@@ -186,7 +186,7 @@ public final class EffectivePermissions {
                 : new EffectivePermissions(grants, user, limit, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
     }
 
-    /** What the grants allow. Only for code that applies the rules of namespaces itself. */
+    /** The granted permissions. Only for code that applies namespace rules itself. */
     public EffectivePermissions unguarded() {
         return guard == null ? this : guard.granted();
     }

@@ -82,7 +82,7 @@ public final class NodeClock {
     /** Whether this member has its time from the wall clock, and not from the cluster; guarded by this. */
     private boolean guessed;
 
-    /** What was stored; confined to the thread that calls {@link #watch}, like the next two. */
+    /** Last persisted; confined to the thread that calls {@link #watch}, like the next two. */
     private PersistedClock kept = PersistedClock.NONE;
 
     private long keptNanos;
@@ -177,7 +177,7 @@ public final class NodeClock {
         return shownAheadMillis;
     }
 
-    /** How far this machine's wall clock is ahead of the common one of the cluster. */
+    /** The skew of this machine's wall clock ahead of the cluster's. */
     public long aheadOfClusterMillis() {
         return wallAheadMillis - shownAheadMillis;
     }
@@ -281,7 +281,7 @@ public final class NodeClock {
         return Math.abs(millis) > APART_MILLIS_MAX;
     }
 
-    /** What a start needs to continue the time of a primary that has just sent its {@link #now} and its {@link #wallAheadMillis}. */
+    /** The state to resume the clock of a primary that has sent its {@link #now} and {@link #wallAheadMillis}. */
     public PersistedClock keptAt(long stateMillis, OptionalLong offsetMillis) {
         Reading read = Reading.of(clocks);
         long ahead = read.wall().toEpochMilli() - stateMillis;

@@ -36,10 +36,10 @@ public final class LeaderTracker {
         }
     }
 
-    /** How long a request waits for a leader. An election takes two to three seconds. */
+    /** The timeout for finding a leader. An election takes two to three seconds. */
     public static final long WAIT_MILLIS_MAX = 10_000;
 
-    /** How old the data can be that a member or a spare shows to clients that accept older data. */
+    /** The maximum staleness of a stale read from a member or a spare. */
     public static final long AGE_MILLIS_MAX = 3_000;
 
     /** The pause between two looks for a leader. */

@@ -1,4 +1,4 @@
-/** What a node knows about its cluster: the leader, the shard groups, and which group serves a shard. */
+/** A node's view of its cluster: the leader, the shard groups, and which group serves a shard. */
 @NullMarked
 package io.synap.server.core.topology;
 

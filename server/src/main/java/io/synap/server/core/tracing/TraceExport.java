@@ -81,12 +81,12 @@ public final class TraceExport implements AutoCloseable {
         return tracing;
     }
 
-    /** How many spans the collector has accepted. */
+    /** The spans that the collector has accepted. */
     public long sent() {
         return exporter.sent();
     }
 
-    /** How many spans the collector has not accepted. */
+    /** The spans whose export has failed. */
     public long failed() {
         return exporter.failed();
     }

@@ -13,7 +13,7 @@ public interface BufferedResultEncoder extends ResultEncoder {
     /** Appends the content to the target. */
     void copyTo(ByteBuf target);
 
-    /** How many bytes {@link #copyTo} appends. */
+    /** The size that {@link #copyTo} appends. */
     default int copiedBytes() {
         return size();
     }

@@ -7,7 +7,7 @@ import io.synap.engine.memory.LargeValue;
  * The owner must close it.
  */
 public final class LargeValueBody {
-    /** How the value's bytes are written. */
+    /** The encoding of the value's bytes. */
     public enum Form {
         /** Unchanged. */
         BYTES,

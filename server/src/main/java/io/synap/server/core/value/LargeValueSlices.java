@@ -9,7 +9,7 @@ import io.synap.engine.memory.LargeValue;
 final class LargeValueSlices {
     /** A multiple of three, so that only the last slice needs padding in base64. */
     private static final int SLICE_BYTES = 48 * 1024;
-    /** How many slices one call of {@link #check} reads. */
+    /** The slices read per call of {@link #check}. */
     private static final int CHECKED_PER_STEP = 16;
 
     private final LargeValue value;
@@ -54,7 +54,7 @@ final class LargeValueSlices {
         return slice;
     }
 
-    /** How many bytes {@link #next} has returned. */
+    /** The bytes that {@link #next} has returned. */
     int position() {
         return position;
     }

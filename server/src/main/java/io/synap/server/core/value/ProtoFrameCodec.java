@@ -93,7 +93,7 @@ public final class ProtoFrameCodec {
         return ByteBufUtil.getBytes(head);
     }
 
-    /** How many bytes {@link #event(ByteBuf, byte[], byte[])} writes. */
+    /** The size that {@link #event(ByteBuf, byte[], byte[])} writes. */
     public static int eventBytes(byte[] head, byte[] event) {
         return fieldBytes(fieldBytes(Math.addExact(head.length, event.length)));
     }

@@ -55,7 +55,7 @@ public final class ProtoRequest {
         replicasTimeoutMillis = timeout;
     }
 
-    /** What must be certain about its writes before it is answered: {@code fsync} or {@code default}; null if it says nothing. */
+    /** The required durability of its writes: {@code fsync} or {@code default}; null if unspecified. */
     public @Nullable String durability() {
         return durability;
     }
@@ -65,7 +65,7 @@ public final class ProtoRequest {
         return replicas;
     }
 
-    /** How long the answer waits for them; 0 if the request does not say it. */
+    /** The timeout for replica acks; 0 if unspecified. */
     public long replicasTimeoutMillis() {
         return replicasTimeoutMillis;
     }

@@ -24,7 +24,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private static final int NAMES_MAX = 1024;
     private static final int VARINT_BYTES_MAX = 5;
 
-    /** How many numbers {@link #levels} has for each open object or list. */
+    /** The slots in {@link #levels} for each open object or list. */
     private static final int LEVEL = 3;
 
     private static final int NO_NAME = -1;

@@ -86,7 +86,7 @@ public interface ResultEncoder {
     /** A floating-point number; null if it is not finite. */
     ResultEncoder fraction(double value);
 
-    /** How many bytes have been written. */
+    /** The number of bytes written. */
     int size();
 
     /** Removes everything after the first {@code size} bytes. */

@@ -6,7 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Map;
 
-/** What happened. Immutable. Parameters are those of {@link io.synap.server.core.security.AuditLog#record}. */
+/** An audit entry. Immutable. For parameters see {@link io.synap.server.core.security.AuditLog#record}. */
 record AuditEvent(String type, String user, String address, Map<String, String> details) {
     private static final int TEXT_CHARS_MAX = 256;
 

@@ -17,7 +17,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     boolean backwards;
     long matchesMax = 1;
     long comparedMax = Long.MAX_VALUE;
-    /** How many of the first matches are left out. */
+    /** The number of leading matches to skip. */
     long skippedMax;
 
     /** The ranks of the matches, each as an i64. */

@@ -206,7 +206,7 @@ public final class CompletionPublisher implements RedriveStartListener, AutoClos
         }
     }
 
-    /** What follows from the redrives that have ended, or have moved to another shard group. */
+    /** The tasks for redrives that have ended, or have moved to another shard group. */
     private List<Task> checkRedrives() {
         List<Task> next = new ArrayList<>();
         try {

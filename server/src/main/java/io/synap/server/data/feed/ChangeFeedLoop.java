@@ -34,7 +34,7 @@ final class ChangeFeedLoop implements Runnable {
     private static final int TAIL_OPERATIONS = 4_096;
     private static final int SLICE_OPERATIONS = 1_024;
     private static final long SLICE_BYTES = 4 << 20;
-    /** How long the thread runs without readers, since a client that reads pages returns soon. */
+    /** The thread's linger time without readers, since a paging client returns soon. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long SYNC_CHECK_NANOS = TimeUnit.MICROSECONDS.toNanos(200);

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Reads one page: the changes that exist, or the first one that happens within a time. Confined to the feed's thread. */
 final class ChangePageReader extends ChangeFeedReader {
-    /** How long it searches for changes that match before it returns an incomplete page. */
+    /** The time limit of a search for matching changes; then the page is incomplete. */
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** Maximum size of a page, regardless of its limit. */
     private static final int BYTES_MAX = 4 << 20;

@@ -36,7 +36,7 @@ public final class KeyMoveService {
 
     private static final int OPERATIONS_BYTES = 256;
 
-    /** What happens, with the events of the source and of the target. */
+    /** The operation, with its source and target events. */
     public enum Kind {
         RENAME(KeyspaceEventType.RENAME_FROM, KeyspaceEventType.RENAME_TO),
         MOVE(KeyspaceEventType.MOVE_FROM, KeyspaceEventType.MOVE_TO),

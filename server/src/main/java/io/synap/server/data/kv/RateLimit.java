@@ -4,7 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
 /**
- * How much can be taken from a rate limiter: up to {@code limit} at once, and one more each {@code intervalNanos}. Immutable.
+ * A token bucket's parameters: a burst of {@code limit}, and one token each {@code intervalNanos}. Immutable.
  */
 public record RateLimit(long limit, long intervalNanos) {
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -12,7 +12,7 @@ public record RateLimit(long limit, long intervalNanos) {
     private static final long FILL_MILLIS_MAX = 100L * 365 * 86_400_000;
 
     /**
-     * What became of an attempt to take something.
+     * The result of an attempt to take tokens.
      *
      * @param limit the most that can be taken at once
      * @param remaining how much can still be taken now

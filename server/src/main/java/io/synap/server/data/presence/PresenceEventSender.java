@@ -19,7 +19,7 @@ public final class PresenceEventSender {
         this.sink = sink;
     }
 
-    /** Starts to send events, or continues when the outlet has capacity again. */
+    /** Starts to send events, or continues when the sink has capacity again. */
     public void resume() {
         started = true;
         endTurn(false);

@@ -41,7 +41,7 @@ public final class PresenceSubscription {
         }
     }
 
-    /** Starts to send events, or continues when the outlet has capacity again. */
+    /** Starts to send events, or continues when the sink has capacity again. */
     public void resume() {
         if (view != null) {
             view.resume();

@@ -23,7 +23,7 @@ public interface PubSubSubscriber {
     /** Reports that messages before the next one were dropped. */
     default void missed() {}
 
-    /** What the client may do. Thread-safe. */
+    /** Its permissions. Thread-safe. */
     EffectivePermissions rights();
 
     /** Whether the buffer is full, so that a queue group selects another member. Thread-safe. */

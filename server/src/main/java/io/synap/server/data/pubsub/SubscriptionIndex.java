@@ -82,7 +82,7 @@ final class SubscriptionIndex {
         }
     }
 
-    /** How many subscriptions one to this pattern counts for, since the limit protects the heap. */
+    /** The weight of this pattern in the subscription limit, which protects the heap. */
     private static int weight(ChannelPattern pattern) {
         return 1 + pattern.length() / LONG_NAME_BYTES + pattern.openLevels() / MANY_LEVELS;
     }

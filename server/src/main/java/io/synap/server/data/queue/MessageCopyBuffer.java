@@ -70,7 +70,7 @@ public final class MessageCopyBuffer implements ValueSink {
         };
     }
 
-    /** How many bytes at {@link QueueMessageBlock#payload} are the preview of a copy by {@link #withPreviews}. */
+    /** The length of the preview at {@link QueueMessageBlock#payload} of a copy by {@link #withPreviews}. */
     public static int previewLength(long copy) {
         return ErrorTextTruncator.keptBytes(
                 QueueMessageBlock.payload(copy), QueueMessageBlock.payloadLength(copy), PREVIEW_BYTES_MAX);

@@ -4,7 +4,7 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.ResultEncoder;
 
 /**
- * One message or a batch of messages for a subscription. Valid until the next messages are received; the outlet encodes it
+ * One message or a batch for a subscription. Valid until the next messages are received; the sink encodes it
  * earlier.
  */
 final class QueueDeliveryEvent extends SubscriptionEvent {

@@ -17,7 +17,7 @@ public enum QueueMessageField {
     DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueCodec.HAS_DEDUP_ID, Encoding.TEXT),
     ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueCodec.HAS_ORDERING_KEY, Encoding.TEXT);
 
-    /** How {@link QueueCodec} writes a field. */
+    /** A field's {@link QueueCodec} encoding. */
     enum Encoding {
         BYTE,
         INT,

@@ -157,7 +157,7 @@ final class RespQueueDeadLetterCommands {
     /** The options of QREDRIVE. */
     private static final class Filter {
         private @Nullable DeathReason reason;
-        /** What the last error must contain; null for any. */
+        /** A substring of the last error; null for any. */
         private @Nullable NativeRange error;
 
         private long count;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public record FunctionLibrary(String name, LuaScript script, List<Function> functions) {
     static final int FUNCTIONS_MAX = 1000;
 
-    /** What the library has registered about a function. */
+    /** A function's registered metadata. */
     public record Function(String name, @Nullable String description, Set<ScriptFlag> flags) {}
 
     /**

@@ -42,7 +42,7 @@ public final class LuaInterpreter {
 
     private @Nullable ScriptInvocation suspended;
 
-    /** What belongs to one state. */
+    /** One Lua state's objects. */
     private record Parts(
             long state,
             int slot,

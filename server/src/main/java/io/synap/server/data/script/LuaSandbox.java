@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What scripts can see: {@code sandbox.lua}, and the functions that Java gives it. Confined to the thread of its interpreter. */
+/** The script environment: {@code sandbox.lua} and its Java functions. Confined to the thread of its interpreter. */
 final class LuaSandbox {
     /** The name of {@code sandbox.lua} in the positions of errors. */
     static final String NAME = "sandbox";

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What a script or function declares about itself. */
+/** A flag that a script or function declares. */
 public enum ScriptFlag {
     NO_WRITES,
     ALLOW_OOM,

@@ -29,7 +29,7 @@ import java.util.function.LongConsumer;
  */
 public final class SharedGroupDeliveryService {
     /**
-     * How a consumer claims pending events.
+     * Options for claiming pending events.
      *
      * @param idleMillis only events whose last delivery is at least this old
      * @param deliveredAt the time of delivery to record, in the node's time; -1 for the present time

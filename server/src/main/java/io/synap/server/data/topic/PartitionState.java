@@ -16,7 +16,7 @@ public record PartitionState(
                 room.epoch(), room.firstOffset(), room.nextOffset(), room.length(), room.bytes(), room.config());
     }
 
-    /** How many events a group with this committed offset has not read. */
+    /** The lag in events of a group with this committed offset. */
     public long lag(long committed) {
         return committed >= nextOffset ? 0 : EpochSequenceNumbers.count(Math.max(committed, firstOffset), nextOffset);
     }

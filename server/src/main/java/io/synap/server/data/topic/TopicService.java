@@ -269,7 +269,7 @@ public final class TopicService {
         target.addAll(shard.topics().groupsOf(Source.ROOM, rooms));
     }
 
-    /** How many exclusive groups read a room or the topic of which it is a partition; for {@link #bytesMax}. */
+    /** The number of exclusive groups that read a room or its topic; for {@link #bytesMax}. */
     public int roomReaderCount(Bytes room) {
         int readers = readers(Source.ROOM, room, Set.of(room)).size();
         return TopicPartitioner.partitionOfRoom(room.toArray()) < 0
@@ -279,7 +279,7 @@ public final class TopicService {
                                 .size();
     }
 
-    /** How many rooms and groups the deletion of a topic includes; for {@link #bytesMax}. */
+    /** The number of rooms and groups in a topic's deletion; for {@link #bytesMax}. */
     public int readerCount(Bytes topic) {
         TopicState state = topic(topic);
         Set<Bytes> rooms = rooms(state);

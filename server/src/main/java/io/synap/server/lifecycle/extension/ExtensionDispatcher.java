@@ -53,7 +53,7 @@ public final class ExtensionDispatcher {
     private final CommandLimits limits;
     private final PerConnectionSequencer order = new PerConnectionSequencer();
 
-    /** What a request brings beside its arguments. The body is opened when the request is accepted. */
+    /** A request's headers and body. The body is opened when the request is accepted. */
     public record Content(Map<String, String> headers, Supplier<InputStream> body) {
         static final Content NONE = new Content(Map.of(), InputStream::nullInputStream);
     }

@@ -289,7 +289,7 @@ public final class ExtensionHost implements AutoCloseable {
                 () -> question.apply(analysis().store()));
     }
 
-    /** How an analysis has ended; empty if it has not. */
+    /** The final status; empty if it has not ended. */
     CompletableFuture<Optional<AnalysisStatusEvent>> endOf(AnalysisId id) {
         return pools.run(
                 AnalysisDescriptors.GET_ANALYSIS,

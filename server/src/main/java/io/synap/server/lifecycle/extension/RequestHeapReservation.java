@@ -8,7 +8,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 
 /**
- * What one request uses of {@code logs.heap_bytes_max}. Requests share what patterns and jobs leave, and at most half of the budget,
+ * One request's share of {@code logs.heap_bytes_max}. Requests share what patterns and jobs leave, up to half of it,
  * so that other commands keep a part of the {@link RequestHeapBudget}. Confined to one thread at a time.
  */
 final class RequestHeapReservation implements ExtensionRequest.Heap {

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("ReferenceEquality") // Threads are who they are.
 final class CallerRunsExecutor extends AbstractScheduledEventExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(CallerRunsExecutor.class);
-    /** How often a thread tries to enter before it adds its task to the queue. */
+    /** The spins of a thread before it queues its task. */
     private static final int SPINS = 32;
 
     private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();

@@ -18,7 +18,7 @@ final class EmbeddedConnection implements SubscriberConnection {
     /** A client in the server's process may do everything. */
     static final ConnectionAuthState CLIENT = new ConnectionAuthState(ClientIdentity.OPEN, "");
 
-    /** How many events a source may send before it must ask again. */
+    /** The events a source may send per capacity check. */
     private static final int EVENTS_MAX = 256;
 
     private static final byte[] NOTHING = new byte[0];

@@ -26,13 +26,13 @@ import org.slf4j.LoggerFactory;
 final class EmbeddedEventLoop {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedEventLoop.class);
     private static final int TASKS_PER_TURN = 256;
-    /** How often a caller enters again to run tasks of other threads. After that the helper runs them. */
+    /** The limit of a caller's re-entries for other threads' tasks. Then the helper runs them. */
     private static final int TURNS_MAX = 8;
 
     private static final int OUTPUT_BYTES = 512;
     private static final long SWEEP_NANOS_MAX = 100_000_000;
     private static final long CLOSE_PARK_NANOS = 50_000;
-    /** How many calls a thread makes between two checks of its stack depth; a power of two. */
+    /** A thread's calls between two checks of its stack depth; a power of two. */
     private static final int CALLS_PER_CHECK = 64;
 
     /** For each thread the number of its calls, and of deliveries on its stack. */
@@ -83,7 +83,7 @@ final class EmbeddedEventLoop {
         return commands;
     }
 
-    /** How many subscriptions one client may have. */
+    /** The subscription limit per client. */
     int subscriptionsMax() {
         return subscriptionsMax;
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * usually completes before it returns. A call that has to wait completes on another thread.
  */
 final class EmbeddedTransport implements Transport {
-    /** How many calls may be pending. Further callers wait. */
+    /** The in-flight call limit. Further callers wait. */
     private static final int PENDING_MAX = 4096;
 
     private static final long SUBSCRIBE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);

@@ -9,7 +9,7 @@ import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.node.DataNode;
 import org.jspecify.annotations.Nullable;
 
-/** What the HTTP server needs to execute commands. Thread-safe. */
+/** Supplies the commands of the HTTP server. Thread-safe. */
 public interface HttpCommandProvider {
     DataNode node();
 

@@ -219,7 +219,7 @@ final class HttpLeaderForwarder {
         return exchange.body().length == 0 ? to.send() : to.send(Buffer.buffer(exchange.body()));
     }
 
-    /** How long a request has waited in other groups. Its client expects the answer when the whole time is over. */
+    /** A request's wait time in other shard groups, which counts towards its client's timeout. */
     static long waitedMillis(HttpServerExchange exchange) {
         String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
         return waited == null ? 0 : Long.parseLong(waited);

@@ -292,7 +292,7 @@ final class HttpResponseWriter {
         }
     }
 
-    /** What browsers and search engines may do with the answer. */
+    /** Adds policy headers for browsers and search engines. */
     private static void addPolicies(HttpServerExchange exchange, MultiMap headers) {
         boolean isPublic = exchange.entry != null && exchange.route().isPublic();
         if (isPublic) {

@@ -22,7 +22,7 @@ final class HttpVerticle extends VerticleBase {
     private static final long SWEEP_MILLIS = 250;
     /** Requests that a client can send at the same time on one connection with HTTP/2. */
     private static final int STREAMS_MAX = 100;
-    /** What a client can send of one body before the server has read it. It limits the speed of distant clients. */
+    /** The flow control window of one request body. It limits the throughput of distant clients. */
     private static final int WINDOW_BYTES = 512 * 1024;
 
     private final HttpApiServer.Setup setup;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestBodyReader {
     private static final byte[] NOTHING = new byte[0];
 
-    /** How much of an announced body is reserved immediately. The rest is reserved as it arrives. */
+    /** The initial reservation for an announced body. The rest is reserved as it arrives. */
     private static final int TRUSTED_BYTES = 64 * 1024;
 
     /** The bodies that one event loop holds. Confined to it. */
@@ -66,7 +66,7 @@ final class RequestBodyReader {
     private final Consumer<SynapException> refuse;
     /** The largest size that the body can have. */
     private int greatest;
-    /** How much is reserved at most, as a multiple of what has arrived. */
+    /** The reservation limit, as a multiple of the received bytes. */
     private long growth = 2;
 
     private byte[] content = NOTHING;

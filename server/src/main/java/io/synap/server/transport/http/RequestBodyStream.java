@@ -19,7 +19,7 @@ final class RequestBodyStream extends InputStream {
     private static final int QUEUED_BYTES_MAX = 512 * 1024;
     /** The heap of a part beside its content, so that tiny chunks count too. */
     private static final int PART_BYTES = 128;
-    /** How often a reader without data looks whether the client has closed its side of the connection. */
+    /** The interval at which a blocked reader checks for a half-closed connection. */
     private static final long LOOK_MILLIS = 250;
 
     private final HttpServerExchange exchange;
@@ -105,7 +105,7 @@ final class RequestBodyStream extends InputStream {
         }
     }
 
-    /** How many bytes the client has sent. */
+    /** The bytes received from the client. */
     synchronized long arrived() {
         return arrived;
     }

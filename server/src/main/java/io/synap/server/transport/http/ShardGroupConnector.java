@@ -22,7 +22,7 @@ public final class ShardGroupConnector {
     private static final int FRAME_BYTES_MAX = 1 << 30;
 
     /**
-     * What another group must know about a client.
+     * The client context for another shard group.
      *
      * @param authorization its credentials, as in the header of that name; null if it has sent none
      */

@@ -26,7 +26,7 @@ public interface UpgradedConnection extends ClientListEntry {
         return upgrade().client().identity().user();
     }
 
-    /** What the list says about each of them first. */
+    /** The common fields of a client list entry. */
     default Map<String, Object> describeClient(long nowNanos) {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("protocol", "websocket");

@@ -17,14 +17,14 @@ import java.util.stream.Collectors;
 final class McpDataPresenters {
     private static final int LINK_TOKENS_MAX = 150;
 
-    /** What the tier {@code minimal} shows of a key, a queue, a message, a room or an event. */
+    /** The fields of a key, queue, message, room or event in the tier {@code minimal}. */
     private static final Set<String> MINIMAL =
             Set.of(("key version ttl_ms depth ready in_flight dead_letters message_id receipt state delivery_count"
                             + " payload_length preview preview_base64 room length offset event data data_base64 fields"
                             + " redelivered queue internal")
                     .split(" ", -1));
 
-    /** What only the tier {@code full} shows of them. */
+    /** The fields only in the tier {@code full}. */
     private static final Set<String> DETAILS =
             Set.of(("id stream_id epoch last_stream_id entries_added retry_count max_retries deliveries_total history"
                             + " ready_by_priority settings retention compaction")

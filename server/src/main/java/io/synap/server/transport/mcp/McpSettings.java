@@ -4,7 +4,7 @@ import io.synap.extension.redaction.RedactionSettings;
 import java.util.function.Supplier;
 
 /**
- * What the tools need of the server's configuration. Immutable.
+ * The configuration of the MCP tools. Immutable.
  *
  * @param publicUrl the start of links, without a slash at its end; empty for the address of each request
  * @param catalogue is not called before the first request, so that the start does not load the tools

@@ -32,7 +32,7 @@ public record McpTool(
         BiConsumer<ObjectNode, McpToolInput> payload,
         BiFunction<JsonNode, McpToolInput, ObjectNode> presenter) {
 
-    /** What a client should know before it lets a model call the tool. */
+    /** A tool annotation, for clients to check before a model's call. */
     public enum Hint {
         /** It can overwrite or remove data. */
         DESTRUCTIVE,

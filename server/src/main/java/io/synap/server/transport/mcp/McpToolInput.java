@@ -24,7 +24,7 @@ public record McpToolInput(ObjectNode arguments, DetailTier tier, String serverU
         return serverUrl + ConsoleLinks.page(page, parameters);
     }
 
-    /** What fits of a result that has no pages. */
+    /** Fits an unpaged result to the budget. */
     ObjectNode portion(ObjectNode result) {
         return portion(result, tier.tokensMax());
     }

@@ -15,7 +15,7 @@ public final class AclLog {
     private static final int ENTRIES_MAX = 128;
     private static final int TEXT_CHARS_MAX = 1024;
 
-    /** What equal refusals have in common, in Redis' format. */
+    /** The grouping key of refusals, in Redis' format. */
     private record Refusal(String reason, String context, String object, String user) {}
 
     /** @param client the line of CLIENT LIST at the last refusal */

@@ -8,7 +8,7 @@ public interface RespCaller {
 
     RespEventLoop loop();
 
-    /** How far the earlier slices of the current command have got; null if there were none. */
+    /** The progress of the current command's earlier slices; null if there were none. */
     @Nullable
     SlicedCommandProgress progress();
 

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 /** The work of a long command, see {@link RespCommandContext#run}. Confined to one event loop. No lock is held between two steps. */
 public interface ResumableCommand extends AutoCloseable {
-    /** How many items a step should handle. */
+    /** The target number of items per step. */
     int ITEMS = 256;
 
     /** Does a part of the work. The last step writes the reply and returns true. */

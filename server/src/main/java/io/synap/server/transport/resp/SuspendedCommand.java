@@ -30,7 +30,7 @@ public final class SuspendedCommand {
 
     private boolean answersItself;
 
-    /** What the command waits for; any thread can read it. */
+    /** The awaited resources; any thread can read it. */
     public volatile List<Awaited> awaited = List.of();
 
     /** A key or room of a database, or a queue. */

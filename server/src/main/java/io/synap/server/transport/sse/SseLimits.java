@@ -15,7 +15,7 @@ public record SseLimits(int outputBytesMax, long stallMillis, long pingMillis, l
 
     static final int TIGHT_BYTES_MAX = 16 * 1024;
 
-    /** How many unread bytes one stream may hold now. Never 0: a client that reads everything always gets more. */
+    /** One stream's current limit of unread bytes. Never 0: a client that reads everything always gets more. */
     int streamBytesMax(ConnectionBufferBudget shared) {
         if (shared.isExceeded()) {
             return 1;

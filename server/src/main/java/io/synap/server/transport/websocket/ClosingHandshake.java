@@ -5,7 +5,7 @@ import io.netty.channel.socket.DuplexChannel;
 
 /** The closing handshake of one connection (RFC 6455, section 7). Confined to its event loop. */
 final class ClosingHandshake {
-    /** How long the server waits for the client's close frame. */
+    /** The timeout for the client's close frame. */
     private static final long CLIENT_NANOS_MAX = 5_000_000_000L;
 
     private final ChannelHandlerContext context;

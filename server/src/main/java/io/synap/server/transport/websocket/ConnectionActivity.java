@@ -10,7 +10,7 @@ final class ConnectionActivity {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** How long a client may be connected before it has authenticated. */
+    /** The authentication timeout of a new connection. */
     private static final long LOGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final WebSocketSettings settings;

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the events of one connection's subscriptions as fast as the client reads them. Confined to its event loop. */
 final class EventFlowControl {
-    /** How many events a source may send before it must ask again. */
+    /** The events a source may send per capacity check. */
     private static final int EVENTS_MAX = 256;
 
     private static final int FIRST_EVENT_BYTES = 1024;
-    /** How many bytes may wait for one client when the buffers of all connections are nearly full. */
+    /** One client's output limit when the buffers of all connections are over half full. */
     private static final int SPARED_BYTES = 16 * 1024;
     /**
      * Low enough that a subscription which waits for the smallest limit resumes as soon as the socket has sent that
@@ -29,7 +29,7 @@ final class EventFlowControl {
         this.connection = connection;
     }
 
-    /** How many events may be sent now. */
+    /** The current event capacity. */
     int eventCapacity() {
         long held = connection.output().bytes();
         // When the buffers are nearly full, only clients that read their events get more.

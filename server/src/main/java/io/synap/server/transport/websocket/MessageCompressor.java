@@ -17,7 +17,7 @@ final class MessageCompressor implements AutoCloseable {
     private static final int STEP_BYTES = 16 * 1024;
     private static final int KEPT_BYTES_MAX = 256 * 1024;
     /**
-     * How many final blocks one message may contain. A final block costs the client two bytes, but the server must load
+     * The limit of final blocks in one message. A final block costs the client two bytes, but the server must load
      * the whole window again.
      */
     private static final int LAST_BLOCKS_MAX = 64;

@@ -44,7 +44,7 @@ public interface SubprotocolCodec {
         IdempotentRequest session(SessionId current);
 
         /**
-         * What must be certain about the command's writes before it is answered.
+         * The durability that the command's writes need before its reply.
          *
          * @throws SynapException INVALID_ARGUMENT
          */
@@ -121,13 +121,13 @@ public interface SubprotocolCodec {
     Parts large(Request request, JsonObjectReader payload, LargeValueBody body);
 
     /**
-     * What precedes each event of one subscription.
+     * The prefix of each event of a subscription.
      *
      * @param subscription its name; null if the connection has only this one
      */
     byte[] eventHead(@Nullable String subscription);
 
-    /** How many bytes {@link #writeEvent} will write. */
+    /** The size that {@link #writeEvent} will write. */
     int eventBytes(byte[] head, SubscriptionEvent event);
 
     void writeEvent(ByteBuf target, byte[] head, SubscriptionEvent event);

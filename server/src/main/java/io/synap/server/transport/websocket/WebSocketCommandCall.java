@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A command that arrived in a message. Confined to its event loop. */
 final class WebSocketCommandCall extends WebSocketCall {
-    /** How often a request can come back from other groups and be forwarded again. Each time a shard has moved. */
+    /** The limit of forwarding attempts for a request. Each retry follows a shard migration. */
     private static final int ATTEMPTS_MAX = 100;
 
     private final SubprotocolCodec.Request request;
@@ -101,7 +101,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         return number;
     }
 
-    /** How long ago the first attempt began. */
+    /** The time since the first attempt. */
     long ageMillis() {
         return waitedMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos());
     }

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocketFrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
 
-    /** What another group can add to a message when it forwards it. */
+    /** The overhead of a message that another group forwards. */
     private static final int SESSION_BYTES_MAX = 32;
 
     private final WebSocketEndpoint loop;

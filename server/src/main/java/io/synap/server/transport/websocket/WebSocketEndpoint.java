@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /** The WebSockets of one event loop, and what they share. Confined to that event loop. */
 public final class WebSocketEndpoint implements SubscriptionTransport {
     private static final long SWEEP_MILLIS = 1_000;
-    /** How long clients have to answer the closing handshake when the server stops. */
+    /** The timeout of the closing handshake at shutdown. */
     private static final long STOP_MILLIS_MAX = 2_000;
 
     private static final int SCRATCH_BYTES = 16 * 1024;

@@ -34,7 +34,7 @@ final class WebSocketFrameReader {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final byte[] NOTHING = new byte[0];
     private static final int HEADER_BYTES_MAX = 14;
-    /** How many announced bytes of a message get a buffer before they arrive. */
+    /** The bytes of an announced message that are allocated in advance. */
     private static final int TRUSTED_BYTES = 16 * 1024;
 
     private static final int NO_MESSAGE = 0;

@@ -23,7 +23,7 @@ final class WebSocketOutput {
     private static final int FIRST_BYTES = 256;
     /** Shorter messages are not worth compressing. */
     private static final int COMPRESSED_BYTES_MIN = 512;
-    /** How many parts of a large reply are written in one turn of the event loop. */
+    /** The parts of a large reply written per turn of the event loop. */
     private static final int PARTS_PER_TURN = 16;
     /** The position of output that was written in this turn. The real position is known at the end of the turn. */
     private static final long OPEN = -1;

@@ -15,7 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What a project has received, what waits for the worker, and what is stored. Stateless. */
+/** A project's ingest counts, backlog and storage usage. Stateless. */
 final class ProjectStatistics {
     /** Those that were active last. */
     private static final int SOURCES_MAX = 1000;

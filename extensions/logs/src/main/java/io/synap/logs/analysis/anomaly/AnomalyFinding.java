@@ -32,7 +32,7 @@ public record AnomalyFinding(
         @Nullable String source,
         @Nullable String session,
         List<String> relatedPatternIds) {
-    /** What is unusual. */
+    /** An anomaly type. */
     public enum Kind {
         NEW_PATTERN,
         FREQUENCY,

@@ -3,13 +3,13 @@ package io.synap.logs.analysis.anomaly;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.LowerCaseEnum;
 
-/** How little evidence makes a finding. */
+/** The detection thresholds. */
 public enum AnomalySensitivity implements LowerCaseEnum {
     LOW(0.0001, 0.002, 2),
     MEDIUM(0.05, 0.01, 5),
     HIGH(2, 0.05, 50);
 
-    /** How often all tests of one kind together may succeed by chance. */
+    /** The false positives allowed across all tests of one kind. */
     final double chance;
     /** The largest share that is rare. */
     final double rare;

@@ -73,7 +73,7 @@ final class NewPatternDetector {
         return found;
     }
 
-    /** How many records there must have been for each pattern that was new. An error is worth a look sooner. */
+    /** The minimum number of records per new pattern. It is lower for errors. */
     static double threshold(LogEntryLevel level, AnomalySensitivity sensitivity) {
         return switch (level) {
                     case ERROR, FATAL -> 0.05;

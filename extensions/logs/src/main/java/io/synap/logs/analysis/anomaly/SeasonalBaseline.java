@@ -103,7 +103,7 @@ final class SeasonalBaseline {
         return sum / (values.length + 1);
     }
 
-    /** How much the counts vary beyond chance, as a share. Windows with small counts cannot show that. */
+    /** The relative overdispersion of the counts. Windows with small counts cannot show that. */
     private double spread() {
         int[] busy = IntStream.rangeClosed(first, last)
                 .filter(window -> expected[window] >= 1)
@@ -125,7 +125,7 @@ final class SeasonalBaseline {
         return Math.log(Math.max(0.25, count + 0.5) / (mean + 0.5));
     }
 
-    /** How far a count is above its mean, in standard deviations of chance and of the usual variation together. */
+    /** A count's z-score, with random noise and the usual variation combined. */
     double deviations(double count, double mean) {
         double chance = 2 * RobustStatistics.surprise(count, mean) / doubt;
         double usual = Math.pow(ratio(count, mean) / spread, 2);

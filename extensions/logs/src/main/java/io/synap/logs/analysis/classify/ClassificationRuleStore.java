@@ -18,7 +18,7 @@ final class ClassificationRuleStore {
     private static final String CORRECTION = "correction";
 
     /**
-     * What the room has.
+     * The stored state.
      *
      * @param rules as the user has sent them
      * @param corrections the oldest first

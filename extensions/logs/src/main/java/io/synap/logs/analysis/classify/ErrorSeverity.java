@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** How urgent an error is, the least urgent first. */
+/** An error's severity, in ascending order. */
 public enum ErrorSeverity {
     /** The pattern reports no error. */
     NONE,

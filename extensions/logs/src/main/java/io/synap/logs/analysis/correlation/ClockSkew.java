@@ -3,7 +3,7 @@ package io.synap.logs.analysis.correlation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the clock of a source is ahead of the reference. Immutable.
+ * A source's clock time minus the reference's. Immutable.
  *
  * @param offsetMs null if the logs do not show it
  * @param method {@code reference}, {@code shared_ids}, {@code cross_correlation} or {@code none}

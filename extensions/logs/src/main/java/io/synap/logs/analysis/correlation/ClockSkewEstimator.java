@@ -25,7 +25,7 @@ final class ClockSkewEstimator {
         }
     }
 
-    /** What is known of one source. */
+    /** The state of one source. */
     static final class Clock {
         final Origin origin;
         long records;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * matter, unless the result names a limit. Confined to one thread.
  */
 public final class CorrelationDetector {
-    /** What is compared. */
+    /** The grouping key. */
     public enum By {
         PATTERN,
         SOURCE,
@@ -63,7 +63,7 @@ public final class CorrelationDetector {
     private static final int PLACES_MAX = 1_000_000;
     private static final int TALLIES_MAX = 20_000;
     private static final int COMPARED_MAX = 150;
-    /** Each further lag is an eighth of the one before. Busy parties show their link only at a short one. */
+    /** Each further lag is an eighth of the one before. Busy subjects correlate only at a short one. */
     private static final int LAGS = 4;
 
     private static final long LAG_MILLIS_MIN = 10;

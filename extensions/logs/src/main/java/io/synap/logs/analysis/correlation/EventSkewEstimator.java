@@ -15,7 +15,7 @@ final class EventSkewEstimator {
     private static final int MATCHES_MIN = 5;
     /** A peak is compared with so many of its widths on each side. */
     private static final int SURROUNDINGS = 8;
-    /** How often two logs that have nothing in common may give a skew. */
+    /** The false positive rate for two unrelated logs. */
     private static final double CHANCE = 1e-4;
 
     private static final long WIDTH_MILLIS_MIN = 8;

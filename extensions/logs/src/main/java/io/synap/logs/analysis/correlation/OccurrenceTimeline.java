@@ -4,7 +4,7 @@ import io.synap.logs.analysis.anomaly.RobustStatistics;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
-/** The times of a party, prepared for one lag. Immutable. */
+/** A subject's times, prepared for one lag. Immutable. */
 final class OccurrenceTimeline {
     private static final long DAY_MILLIS = 86_400_000;
     private static final int DAYS_REACH = 3;
@@ -41,13 +41,13 @@ final class OccurrenceTimeline {
         return TimestampBuffer.sample(onsets, TimestampBuffer.indexFrom(onsets, fromMillis), max);
     }
 
-    /** How long after this time the next record is; more than the lag if there is none. */
+    /** The delay until the next record; more than the lag if there is none. */
     long delay(long millis) {
         int next = TimestampBuffer.indexFrom(times, millis);
         return next == times.length ? Long.MAX_VALUE : times[next] - millis;
     }
 
-    /** How long before this time the last record was. */
+    /** The age of the last record at this time. */
     long age(long millis) {
         int next = TimestampBuffer.indexFrom(times, millis + 1);
         return next == 0 ? Long.MAX_VALUE : millis - times[next - 1];

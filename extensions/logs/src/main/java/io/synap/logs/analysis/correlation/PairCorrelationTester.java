@@ -7,7 +7,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests whether one party is followed by another. Immutable.
+ * Tests whether one subject precedes another. Immutable.
  *
  * @param startMillis the time of the first record of all
  * @param logOdds the evidence that a pair needs

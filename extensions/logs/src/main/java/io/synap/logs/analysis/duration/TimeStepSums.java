@@ -16,7 +16,7 @@ public final class TimeStepSums {
     private static final long[] WIDTH_SECONDS = {1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400
     };
 
-    /** What has happened in one step. */
+    /** One step's count and sum. */
     public static final class Step {
         private long count;
         private double sum;

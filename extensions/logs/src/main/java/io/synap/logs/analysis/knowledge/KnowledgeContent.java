@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * What a user writes into an entry. A text that is not given is empty. Immutable.
+ * An entry's user-written fields. A text that is not given is empty. Immutable.
  *
  * @param template of a message, with {@code <*>} for its variables
  * @param example a message

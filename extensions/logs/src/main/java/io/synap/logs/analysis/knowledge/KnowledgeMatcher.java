@@ -64,13 +64,13 @@ final class KnowledgeMatcher {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** What the vector of an entry is made of. */
+    /** The text to embed for an entry. */
     static String plain(KnowledgeContent entry) {
         String message = entry.template().isBlank() ? entry.example() : entry.template();
         return TextTruncation.cut(MessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
     }
 
-    /** What its own vectors are made of. */
+    /** The query's texts to embed. */
     List<String> plain() {
         return wordings.stream()
                 .map(MessageTerms::plain)
@@ -125,7 +125,7 @@ final class KnowledgeMatcher {
                 .toList();
     }
 
-    /** What votes add to the score of a related entry. It can be negative. */
+    /** A related entry's score adjustment from votes. It can be negative. */
     static double feedback(double relevance, long helpful, long unhelpful) {
         double shift = FEEDBACK_MAX * (helpful - unhelpful) / (helpful + unhelpful + VOTES_PRIOR);
         return shift * (shift > 0 ? 1 - relevance : relevance);

@@ -64,7 +64,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
 
     /** Of each way to choose them. */
     private static final int CANDIDATES_MAX = 40;
-    /** How long a suggestion makes the model's vectors. A thread makes the others afterwards. */
+    /** A suggestion's time budget for model embeddings. A thread makes the others afterwards. */
     private static final Duration ENCODING = Duration.ofSeconds(1);
 
     private static final Encoder WORDS = new LexicalEmbeddingEncoder();

@@ -82,7 +82,7 @@ public final class AnalysisCommands {
     }
 
     /**
-     * How an analysis has ended; empty if it has not. It waits for the server.
+     * An analysis' final status; empty until it ends. It waits for the server.
      *
      * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
      */

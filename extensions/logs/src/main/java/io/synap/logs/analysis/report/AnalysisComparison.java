@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What differs between two analyses. The lists have the greatest differences first. Immutable.
+ * The diff of two analyses. The lists have the greatest differences first. Immutable.
  *
  * @param partial whether an analysis was partial or had more patterns than its inventory, or a list is cut
  */

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a comparison needs of an analysis. Immutable.
+ * The compared fields of an analysis. Immutable.
  *
  * @param patterns the most frequent first
  * @param unlistedMax no pattern that is missing in the list has more records

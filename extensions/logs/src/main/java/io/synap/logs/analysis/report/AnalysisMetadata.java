@@ -101,7 +101,7 @@ record AnalysisMetadata(
         return state.outcome() == null ? null : reader.apply(state.outcome());
     }
 
-    /** What is not known is null. */
+    /** Unknown values are null. */
     ObjectNode json(int progress) {
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", id)

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What an analysis reads: a file, a room, or else all records of its project. Immutable.
+ * An analysis' input: a file, a room, or else all records of its project. Immutable.
  *
  * @param filters on the records, ordered by name
  */

@@ -44,7 +44,7 @@ final class AnalysisStore {
     private static final List<Object> LOCKS =
             Stream.generate(Object::new).limit(64).toList();
 
-    /** What a project keeps. */
+    /** The storage usage. */
     record Use(long count, long bytes) {}
 
     private final LogProjectStore store;

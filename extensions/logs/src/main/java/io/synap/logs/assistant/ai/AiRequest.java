@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A caller's prompt, and the sink for the response. Confined to the calling thread. */
 final class AiRequest {
-    /** How often a wait looks whether the caller is gone. */
+    /** The poll interval for caller cancellation. */
     private static final long LOOK_NANOS = Duration.ofMillis(100).toNanos();
 
     final String system;

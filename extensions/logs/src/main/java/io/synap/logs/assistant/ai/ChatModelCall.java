@@ -167,7 +167,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         return json.toString();
     }
 
-    /** What the answer has gained since the text had this length. Many open models write their reasoning before it, between tags. */
+    /** The answer's delta since this text length. Many open models write their reasoning before it, between tags. */
     private String answerAfter(int before) {
         if (start >= 0) {
             return text.substring(before);

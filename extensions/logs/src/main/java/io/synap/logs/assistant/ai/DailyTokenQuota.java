@@ -9,7 +9,7 @@ import java.time.Duration;
  * cannot pass the limit together. Thread-safe.
  */
 final class DailyTokenQuota {
-    /** What a call has been counted with at its start. */
+    /** The tokens reserved at the start of a call. */
     record Reservation(long day, long prompt, long tokens) {}
 
     private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();

@@ -1,4 +1,4 @@
-/** What a language model gets to know about the logs of a project: redacted evidence, the most important first. */
+/** The LLM context for a project's logs: redacted evidence, the most important first. */
 @NullMarked
 package io.synap.logs.assistant.context;
 

@@ -149,7 +149,7 @@ public final class ShareLinkCommands {
         }
     }
 
-    /** What every event of the audit log says about a link. */
+    /** A link's fields in every audit log event. */
     static Map<String, String> details(ShareLink link) {
         return Map.of("share", link.id(), "project", link.project(), "analysis", link.analysisId());
     }

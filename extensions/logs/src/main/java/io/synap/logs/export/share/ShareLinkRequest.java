@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One request for a link, from its token to the report. Confined to one thread. */
 final class ShareLinkRequest {
-    /** What all visits of a server use. */
+    /** Shared by all link requests. */
     record Site(
             LogProjectStore store,
             ShareLinkStore links,

@@ -16,7 +16,7 @@ public final class IngestHeapBudget {
         this.bytesMax = bytesMax;
     }
 
-    /** What one request uses. Confined to its thread. */
+    /** One request's share. Confined to its thread. */
     public final class Reservation implements AutoCloseable {
         private final ExtensionRequest.Heap server;
         private long taken;

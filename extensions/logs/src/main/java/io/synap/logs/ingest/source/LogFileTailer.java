@@ -87,7 +87,7 @@ final class LogFileTailer implements LogSourceInput {
     private long knownMillis;
     /** Null if the files are not open. */
     private @Nullable Position committed;
-    /** How the files looked when everything was read; null if there is something to do. */
+    /** The files' state at the last complete read; null if there is work left. */
     private @Nullable List<Found> settled;
 
     private long pauseMillis = PAUSE_MILLIS_MIN;

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 
-/** What the settings allow sources to do. A refusal is a SynapException with SOURCE_REFUSED. Immutable. */
+/** The allowlist of log sources. A refusal is a SynapException with SOURCE_REFUSED. Immutable. */
 final class LogSourceAllowlist {
 
     private final LogAnalysisSettings settings;

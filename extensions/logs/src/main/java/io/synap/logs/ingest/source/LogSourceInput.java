@@ -2,7 +2,7 @@ package io.synap.logs.ingest.source;
 
 import java.io.IOException;
 
-/** What a running source reads. Confined to one thread at a time. */
+/** Reads a running source. Confined to one thread at a time. */
 interface LogSourceInput extends AutoCloseable {
     /**
      * Commits what there is to read. After a failure it is called again later.

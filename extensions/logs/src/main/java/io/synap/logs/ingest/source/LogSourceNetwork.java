@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 public interface LogSourceNetwork {
     /** An open port. */
     interface Port extends AutoCloseable {
-        /** How many connections were refused, or datagrams were discarded by the system, since the port was opened. */
+        /** The number of refused connections, or of datagrams that the kernel dropped, since the port was opened. */
         long lost();
 
         /** Ends the connections, and waits for their receivers. */

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /** Splits a stream of bytes into messages. Confined to one thread. */
 final class MessageFramer {
-    /** How messages end. */
+    /** The framing mode. */
     enum Framing {
         LINES('\n', '\n', LogLineReader.LINE_BYTES_MAX),
         /** RFC 6587: each message has its length before it, or ends with a line feed or a NUL. */

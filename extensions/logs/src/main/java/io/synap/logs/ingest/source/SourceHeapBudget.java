@@ -19,7 +19,7 @@ final class SourceHeapBudget {
     /** For the sources that wait for an answer over HTTP, or hold one. */
     final Semaphore requests = new Semaphore(8, true);
 
-    /** How many outboxes are open. */
+    /** The open line buffers. */
     final AtomicInteger outboxes = new AtomicInteger();
 
     /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */

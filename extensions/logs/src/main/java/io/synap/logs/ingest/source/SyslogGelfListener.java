@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives syslog or GELF on a port. Its receivers run on the threads of the {@link LogSourceNetwork}. */
 final class SyslogGelfListener implements LogSourceInput {
-    /** How rsyslog writes a tab, a line feed and a carriage return. "ticket #0123" is none of them. */
+    /** The rsyslog escapes for tab, line feed and carriage return. "ticket #0123" is none of them. */
     private static final Pattern ESCAPED = Pattern.compile("(?<! )#(01[125])|#(01[125])(?!\\d)");
 
     private final SourceHeapBudget memory;

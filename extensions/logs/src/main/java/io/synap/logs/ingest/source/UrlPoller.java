@@ -167,7 +167,7 @@ final class UrlPoller implements LogSourceInput {
         }
     }
 
-    /** How many lines at the start of an answer end with the last lines of the answer before, as in a window that moves. */
+    /** The number of lines at the start of a response that overlap the previous response, as in a sliding window. */
     private static long repeatedLines(ByteBuffer part, boolean ends, List<Integer> recent) {
         Deque<Integer> window = new ArrayDeque<>();
         long[] seen = {0};

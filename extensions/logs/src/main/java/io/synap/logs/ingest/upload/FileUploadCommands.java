@@ -50,7 +50,7 @@ public final class FileUploadCommands {
     private static final Logger LOG = LoggerFactory.getLogger(FileUploadCommands.class);
     private static final int FILES_MAX = 10_000;
     private static final int NAME_CHARS_MAX = 255;
-    /** What a form may have beside the content of its files. */
+    /** The size limit of a form, excluding file content. */
     private static final int FORM_BYTES_MAX = 1 << 20;
 
     private static final Duration SCAN_TIME_MAX = Duration.ofSeconds(60);

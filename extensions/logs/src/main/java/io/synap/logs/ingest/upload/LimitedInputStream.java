@@ -17,7 +17,7 @@ final class LimitedInputStream extends InputStream {
     private static final long ANY_EXPANSION_BYTES = 64 << 20;
 
     private final InputStream in;
-    /** What {@link #in} decompresses. */
+    /** The input of {@link #in}. */
     private final @Nullable LimitedInputStream compressed;
 
     private final long bytesMax;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Puts the lines of one file into the input of its project while they arrive. One thread runs it; others watch or cancel it. */
 final class LogFileUpload {
-    /** How long it waits for the worker when the backlog is full. */
+    /** The timeout for waiting on a full backlog. */
     private static final Duration ROOM_WAIT = Duration.ofSeconds(60);
     /** The same before its first line, when the client can still repeat it. */
     private static final Duration FIRST_ROOM_WAIT = Duration.ofSeconds(1);

@@ -16,7 +16,7 @@ import java.util.List;
 /** Mines a whole log and writes the pattern of each line as CSV. Its memory does not depend on the size of the log. */
 public final class FilePatternMiner {
     /**
-     * What was read.
+     * The totals.
      *
      * @param patterns including the evicted ones
      * @param cutLines longer than {@link LogLineReader#LINE_BYTES_MAX}

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogPattern {
     /**
-     * What the miner needs to continue with a pattern.
+     * The miner's persistent state of a pattern.
      *
      * @param forms the hashes of the first messages that led to it
      * @param contexts what it has taught {@link VariableContextHints}
@@ -64,7 +64,7 @@ public final class LogPattern {
         return HashArrays.toId(id);
     }
 
-    /** How many patterns the miner had created before this one. */
+    /** The number of patterns created before this one. */
     public long number() {
         return number;
     }

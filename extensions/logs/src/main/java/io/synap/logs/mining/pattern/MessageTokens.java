@@ -49,7 +49,7 @@ final class MessageTokens {
         return token >= VALUE_MIN;
     }
 
-    /** What is the same for a word wherever it stands. */
+    /** The position-independent bits of a word's hash. */
     static int spelling(int word) {
         return word & (VALUE_MIN - 1);
     }

@@ -196,7 +196,7 @@ final class PatternMergeGroup {
         return true;
     }
 
-    /** How many different tokens they have at a position, up to a limit. */
+    /** The number of distinct tokens at a position, up to a limit. */
     private static int values(List<LogPattern> group, int position, int countMax) {
         int[] seen = new int[countMax];
         int count = 0;

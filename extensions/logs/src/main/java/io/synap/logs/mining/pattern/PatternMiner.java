@@ -120,7 +120,7 @@ public final class PatternMiner {
         return Collections.unmodifiableSet(patterns);
     }
 
-    /** How many patterns were evicted. */
+    /** The number of evicted patterns. */
     public long evicted() {
         return evicted;
     }

@@ -13,7 +13,7 @@ public final class PatternRegistry {
     public record Mined(String id, String template) {}
 
     /**
-     * What must be stored atomically.
+     * Changes to store atomically.
      *
      * @param changed the stored form of each pattern, by id
      * @param removed the ids of patterns that were merged or evicted, and are not in {@code changed}
@@ -32,7 +32,7 @@ public final class PatternRegistry {
 
     private final long bytesMax;
     private final TrackedPatternTable trackedPatterns;
-    /** What the miner has merged for the present message. */
+    /** The patterns merged for the current message. */
     private final List<LogPattern> merged = new ArrayList<>();
 
     private PatternMiner miner = newMiner();
@@ -243,7 +243,7 @@ public final class PatternRegistry {
         return changes;
     }
 
-    /** How many entries the patterns had that this object has evicted. */
+    /** The entry count of the patterns that this object has evicted. */
     long evictedEntries() {
         return evictedEntries;
     }

@@ -99,7 +99,7 @@ final class PatternStatistics {
         return variables.get(index);
     }
 
-    /** How many bits are set below this one. */
+    /** The count of set bits below this one. */
     static int before(long bits, int position) {
         return Long.bitCount(bits & ((1L << position) - 1));
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
 record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statistics) {
     /**
-     * What lists need. It comes first, so that they need not read the rest.
+     * The summary. It comes first, so that lists need not read the rest.
      *
      * @param pieces as {@link TokenizedTemplate} has them
      * @param formerIds of the patterns that it has replaced

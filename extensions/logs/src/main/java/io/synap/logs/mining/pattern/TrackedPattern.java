@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * and closes it. Confined to the registry's thread.
  */
 final class TrackedPattern {
-    /** What an open tracked pattern has ready for the next entry. */
+    /** An open pattern's decoded state, ready for the next entry. */
     static final class Open {
         final PatternStatistics statistics;
         final PatternRegistry.Mined mined;

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the variables of some patterns tell about others: the pairs of words that stood before a variable word, such as "for user",
+ * Variable hints shared between patterns: the word pairs that preceded a variable, such as "for user",
  * and the words that were its values. Confined to the miner's thread.
  */
 final class VariableContextHints {

@@ -112,7 +112,7 @@ final class ProjectCheckpointStore {
         return Objects.requireNonNull(offsets.get(key));
     }
 
-    /** How many patterns and sources the next checkpoint has. */
+    /** The next checkpoint's count of patterns and sources. */
     int size() {
         return offsets.size();
     }

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * are stored with the offset. Records are not doubled, because their event has the stream id of its batch.
  */
 final class ProjectLogConsumer {
-    /** How long changes wait for further ones. */
+    /** The linger time before a commit. */
     static final long COMMIT_MILLIS = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(ProjectLogConsumer.class);

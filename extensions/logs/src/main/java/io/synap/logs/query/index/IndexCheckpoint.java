@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * How far a project's records are indexed. It is stored in the commit of Lucene, with the documents. Immutable.
+ * A project's indexed record range. It is stored in the commit of Lucene, with the documents. Immutable.
  *
  * @param epoch tells this room from an earlier one of the same name. The time of its creation cannot: it moves with the wall clock
  * @param first the documents of earlier events are deleted
@@ -37,7 +37,7 @@ record IndexCheckpoint(long epoch, long first, long next, long holes, List<Mark>
         return room.nextOffset() - firstOf(room) - room.length();
     }
 
-    /** How many events of the room are not indexed. */
+    /** The number of unindexed events in the room. */
     long behind(RoomInfo other) {
         return Math.clamp(other.nextOffset() - Math.max(next, firstOf(other)), 0, other.length());
     }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 
 /**
- * How far the index is behind the records of a project. Immutable.
+ * The indexing lag of a project. Immutable.
  *
  * @param batches events of up to 500 records that are not indexed
  * @param millis for how long the oldest of them has waited

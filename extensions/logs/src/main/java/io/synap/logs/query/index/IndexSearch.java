@@ -83,7 +83,7 @@ public final class IndexSearch implements AutoCloseable {
     private boolean isDamaged;
     private @Nullable SearchHit reached;
 
-    /** What a search sees of its project: the range of events, and the files that are deleted softly. */
+    /** A search's scope in its project: the event range, and the soft-deleted files. */
     record Scope(ProjectRooms rooms, IndexCheckpoint position, Set<String> hidden, IndexLag lag) {}
 
     IndexSearch(

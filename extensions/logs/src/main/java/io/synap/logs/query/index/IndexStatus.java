@@ -10,7 +10,7 @@ import io.synap.extension.text.LowerCaseEnum;
  * @param rebuiltReason why that was
  */
 public record IndexStatus(State state, String reason, long rebuiltMillis, String rebuiltReason) {
-    /** What the index does. */
+    /** The lifecycle state. */
     public enum State implements LowerCaseEnum {
         /** It checks its files. */
         STARTING,

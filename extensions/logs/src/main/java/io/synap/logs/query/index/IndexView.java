@@ -8,7 +8,7 @@ import org.apache.lucene.index.DirectoryReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What searches see of the index. Immutable.
+ * A point-in-time index view. Immutable.
  *
  * @param reader null while the index is not open
  * @param positions of the projects whose documents were compared with their rooms

@@ -99,12 +99,12 @@ public final class LogIndex implements AutoCloseable {
                 .sum();
     }
 
-    /** How far behind the index is at this moment. */
+    /** The current indexing lag. */
     public IndexLag lag(String project) {
         return lag(project, Duration.ZERO);
     }
 
-    /** How far behind it is after the wait of a search. */
+    /** The indexing lag after the wait of a search. */
     public IndexLag awaitedLag(String project) {
         return lag(project, WAIT_MAX);
     }

@@ -17,7 +17,7 @@ import java.util.SortedMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** What a search looks for in the records of one project. Immutable. */
+/** The search criteria for one project's records. Immutable. */
 public final class SearchCriteria {
     private static final long NANOS = 1_000_000;
     private static final Set<String> BOUNDS = Set.of("gt", "gte", "lt", "lte");

@@ -37,7 +37,7 @@ final class SearchHitFetcher {
         this.rooms = rooms;
     }
 
-    /** How many records to name in advance. It starts low, because most searches want few. */
+    /** The number of records to prefetch. It starts low, because most searches want few. */
     int ahead() {
         long fitting = HELD_BYTES_MAX * decodedRecords / Math.max(1, decodedBytes);
         return Math.clamp(Math.min(3 * decodedRecords, fitting), AHEAD_MIN, AHEAD_MAX);

@@ -24,7 +24,7 @@ record BinaryExpression(
     }
 
     /**
-     * How series find their partner on the other side.
+     * The vector matching of the two operands.
      *
      * @param included the labels that a result takes from the side that is not {@code many}
      */

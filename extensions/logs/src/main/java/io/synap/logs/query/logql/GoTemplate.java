@@ -16,7 +16,7 @@ record GoTemplate(List<Term> terms) {
         Object value(Scope scope);
     }
 
-    /** What one run of a template sees. The variable "." is set inside {@code with}. */
+    /** A template's evaluation scope. The variable "." is set inside {@code with}. */
     record Scope(PipelineEntry entry, Map<String, Object> variables) {}
 
     /** Empty if the template fails; the entry then has the error. */

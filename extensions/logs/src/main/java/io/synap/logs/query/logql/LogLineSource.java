@@ -14,7 +14,7 @@ public interface LogLineSource {
         ANY
     }
 
-    /** How a counting has ended. */
+    /** The outcome of a count. */
     enum Counted {
         ALL,
         /** The time limit has ended it. */

@@ -25,7 +25,7 @@ public final class LogQlPipeline {
         return !stages.isEmpty();
     }
 
-    /** What to read for this pipeline. */
+    /** The scan for this pipeline. */
     public LogLineSource.Scan scan(long fromNanos, long toNanos) {
         List<String> substrings = stages.stream()
                 .takeWhile(stage -> stage.kind() != PipelineStage.Kind.CHANGES_TEXT)

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
  * @param passes changes the entry, and says whether it stays
  */
 record PipelineStage(Kind kind, List<String> needs, Predicate<PipelineEntry> passes) {
-    /** What a stage does, as far as this decides what must be read. */
+    /** A stage's effect, for filter pushdown. */
     enum Kind {
         FILTERS_TEXT,
         ONLY_LABELS,

@@ -73,7 +73,7 @@ enum RangeFunction {
         return weight == 0 ? values[lower] : values[lower] * (1 - weight) + values[lower + 1] * weight;
     }
 
-    /** How much a counter has grown. A value below the one before it means that the counter has started again at zero. */
+    /** The increase of a counter. A value below the one before it means that the counter has started again at zero. */
     static double increase(double[] values) {
         double increase = 0;
         for (int i = 1; i < values.length; i++) {

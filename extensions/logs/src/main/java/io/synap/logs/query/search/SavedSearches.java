@@ -42,7 +42,7 @@ public final class SavedSearches {
     private static final int QUERY_BYTES_MAX = 4096;
     private static final int NAME_CHARS_MAX = 200;
 
-    /** What a query can have beside the filters. */
+    /** The saved arguments beside the filters. */
     private static final Set<String> KEPT =
             Set.of("q", "mode", "patterns", "last_ms", "from", "to", "search", "order", "limit");
 

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 /** The words of a message without its values, for the comparison with one other text. Immutable. */
 public final class MessageTerms {
     /**
-     * How much of a wording another text has, from 0 to 1.
+     * The term overlap with another text, from 0 to 1.
      *
      * @param literal by the same words
      * @param similar also by synonyms and parts of words

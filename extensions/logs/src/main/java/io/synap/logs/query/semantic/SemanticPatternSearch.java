@@ -55,7 +55,7 @@ public final class SemanticPatternSearch implements AutoCloseable {
     /** The rest of a template is not searched. */
     private static final int TEXT_CHARS_MAX = 1000;
 
-    /** How long a search makes missing vectors. A thread makes the others afterwards. */
+    /** A search's time budget for embedding. A thread makes the others afterwards. */
     private static final Duration ENCODING = Duration.ofSeconds(2);
 
     private final Function<String, Stream<PatternSummary>> patterns;

@@ -25,10 +25,10 @@ public final class LiveTailService implements AutoCloseable {
     /** The decoded records that all tails together hold for their clients. */
     static final int HELD_BYTES_MAX = 16 << 20;
 
-    /** What a tail may hold also beyond that, so that slow clients do not stop the others. */
+    /** A tail's guaranteed buffer beyond that, so slow clients do not block the others. */
     static final int SLICE_BYTES_MIN = 16 << 10;
 
-    /** What waits in all buffers. */
+    /** The total buffered bytes. */
     final AtomicLong inboxBytes = new AtomicLong();
 
     private final Supplier<LogProjectStore> store;

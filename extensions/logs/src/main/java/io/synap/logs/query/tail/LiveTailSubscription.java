@@ -55,7 +55,7 @@ public final class LiveTailSubscription {
         void ended(SynapException reason);
     }
 
-    /** What a client gets of the records. Confined to the thread of all tails. */
+    /** A client's record format. Confined to the thread of all tails. */
     public interface Form {
         /** The JSON of {@link LogRecordQuery}, and no records from before the start. */
         Form RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.json(record));
@@ -63,7 +63,7 @@ public final class LiveTailSubscription {
         /** Null to leave the record out. */
         byte @Nullable [] json(LogRecordQuery.Found record);
 
-        /** How many of the last records before the start come first. */
+        /** The maximum number of records to backfill. */
         default int pastRecordsMax() {
             return 0;
         }

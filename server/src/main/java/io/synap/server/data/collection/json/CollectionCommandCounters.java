@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How often the named commands of collections were executed since the start. Thread-safe. */
+/** Execution counts of the named collection commands since the start. Thread-safe. */
 public final class CollectionCommandCounters {
     private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
 

@@ -20,7 +20,7 @@ public final class CollectionHandlerRegistry {
 
     private final RespBridgeHandlers rows;
 
-    /** What all event loops share. Thread-safe. */
+    /** State of all event loops. Thread-safe. */
     public record Shared(
             RedisCommandBridge.Source redis, CollectionCommandCounters counts, OpenTransactionRegistry transactions) {
         public Shared(RedisCommandBridge.Source redis) {

@@ -320,7 +320,7 @@ public final class RespBridgeHandlers {
         }
     }
 
-    /** What a reply can take of the heap while its result is written and sent; more than there is if the result would be too long. */
+    /** A reply's peak heap use while it is written and sent; more than the heap if the result would be too long. */
     private long heapBytes(byte[] encoded) {
         long escaped = 0;
         for (byte each : encoded) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The arguments of a command on a range of a sorted set, and the ranks that they select. Confined to its owner, which reuses it. */
 final class SortedSetRangeQuery {
-    /** What the ends of a range are. */
+    /** The type of a range's bounds. */
     enum Unit {
         RANK,
         SCORE,

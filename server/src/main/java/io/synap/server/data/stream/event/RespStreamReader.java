@@ -184,7 +184,7 @@ public final class RespStreamReader {
         counted = 0;
     }
 
-    /** How many events were written since {@link #resetCount}. */
+    /** The events written since {@link #resetCount}. */
     int counted() {
         return counted;
     }

@@ -11,7 +11,7 @@ public final class XReadArguments {
 
     /** Maximum number of events of each room; 0 for no maximum. */
     public long count;
-    /** How long to wait for events: 0 without a limit, -1 not at all. */
+    /** The block timeout: 0 for unlimited, -1 for no blocking. */
     private long timeoutMillis;
 
     public boolean noAck;

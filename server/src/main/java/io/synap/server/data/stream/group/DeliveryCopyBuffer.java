@@ -118,7 +118,7 @@ public final class DeliveryCopyBuffer implements ValueSink {
         return deadlines[index];
     }
 
-    /** How often the event was delivered, including this delivery. */
+    /** The event's delivery count, including this delivery. */
     public int deliveryCount(int index) {
         return counts[index];
     }

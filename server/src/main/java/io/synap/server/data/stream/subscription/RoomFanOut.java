@@ -23,7 +23,7 @@ final class RoomFanOut {
     /** Slices that are read before the event loop serves other connections. */
     private static final int TURN_SLICES = 4;
     /**
-     * How long the tail pauses for each subscriber after a delivery. This is about the time that writing to its socket takes, so
+     * The fan-out's pause per subscriber after a delivery. This is about the time of a socket write, so
      * a room with many subscribers uses at most half of the event loop. Events that arrive during the pause are sent together.
      */
     private static final long REST_NANOS_EACH = 20_000;

@@ -107,7 +107,7 @@ final class RoomSubscription implements LiveSubscription {
         for (int slices = 0; !closed && slices < TURN_SLICES; slices++) {
             int most = Math.min(sink.capacity(), RoomSliceReader.SLICE_EVENTS);
             if (most <= 0) {
-                // The outlet calls resume() when it has capacity.
+                // The sink calls resume() when it has capacity.
                 return;
             }
             if (!tail.read(next, most)) {
@@ -138,7 +138,7 @@ final class RoomSubscription implements LiveSubscription {
         }
     }
 
-    /** Sends the slice that the fan-out has read, as far as the outlet has capacity. */
+    /** Sends the slice that the fan-out has read, as far as the sink has capacity. */
     void take(RoomSliceReader reader, long awaited) {
         int room = sink.capacity();
         boolean sent = skipTo(reader.trimmedTo());
@@ -149,7 +149,7 @@ final class RoomSubscription implements LiveSubscription {
                 continue;
             }
             if (room <= 0) {
-                // A second call, after which the outlet calls resume() when it has capacity.
+                // A second call, after which the sink calls resume() when it has capacity.
                 room = sink.capacity();
             }
             if (room <= 0) {

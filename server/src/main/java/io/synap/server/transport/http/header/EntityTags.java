@@ -21,7 +21,7 @@ public final class EntityTags {
             return version().equals(Long.toString(version));
         }
 
-        /** What it says about the key, whatever form was read. */
+        /** The key's version, in any representation. */
         String version() {
             return opaque.endsWith(RAW) ? opaque.substring(0, opaque.length() - RAW.length()) : opaque;
         }

@@ -47,10 +47,10 @@ public final class HeaderNames {
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
     public static final CharSequence FORWARDED_TWICE = HttpHeaders.createOptimized("x-synap-member-again");
 
-    /** How often a request was forwarded from one group to another one. */
+    /** A request's hop count between shard groups. */
     public static final CharSequence GROUP_HOPS = HttpHeaders.createOptimized("x-synap-groups-passed");
 
-    /** How long a request has waited for messages in the groups that have forwarded it. */
+    /** A request's long-poll time in the shard groups that have forwarded it. */
     public static final CharSequence WAITED_MILLIS = HttpHeaders.createOptimized("x-synap-waited-ms");
 
     /** Marks a WebSocket that another group has opened for one of its clients. */
@@ -97,7 +97,7 @@ public final class HeaderNames {
     public static final CharSequence RATE_LIMIT_POLICY = HttpHeaders.createOptimized("ratelimit-policy");
     public static final CharSequence SNIFF = HttpHeaders.createOptimized("x-content-type-options");
     public static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
-    /** What a browser may do with an answer that it shows: load nothing, and show it in no other page. */
+    /** The content security policy of a response: no subresources and no framing. */
     public static final CharSequence CONTENT_POLICY = HttpHeaders.createOptimized("content-security-policy");
 
     public static final CharSequence NOTHING =

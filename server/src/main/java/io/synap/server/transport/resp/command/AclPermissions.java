@@ -26,7 +26,7 @@ record AclPermissions(
         List<PermissionGrant> others,
         boolean deniesDangerous) {
     static final String ALL = "*";
-    /** What {@code @write} stands for. */
+    /** The category {@code @write}. */
     static final Set<Permission> WRITE = EnumSet.of(Permission.WRITE, Permission.CONFIGURE);
 
     /** The permissions of the category {@code @all}. */
@@ -148,7 +148,7 @@ record AclPermissions(
         return grants;
     }
 
-    /** What the commands leave of these permissions on data. */
+    /** These data permissions, limited by the command rules. */
     Set<Permission> allowed(Set<Permission> modes) {
         Set<Permission> allowed = EnumSet.noneOf(Permission.class);
         allowed.addAll(modes);

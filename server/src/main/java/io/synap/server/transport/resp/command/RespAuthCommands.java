@@ -181,7 +181,7 @@ final class RespAuthCommands {
         }
     }
 
-    /** What HELLO changes and answers, once the client is authenticated. */
+    /** The options of HELLO, applied once the client is authenticated. */
     private record HelloOptions(
             RespClientState client, boolean resp3, @Nullable String name, ReplicationRole role) {
         void write(RespReplyEncoder reply) {

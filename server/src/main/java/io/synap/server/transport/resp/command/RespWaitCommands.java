@@ -62,7 +62,7 @@ final class RespWaitCommands {
         return node.synced() != Long.MAX_VALUE;
     }
 
-    /** What one connection waits for. */
+    /** One connection's blocked wait. */
     private final class Wait {
         private final RespConnection connection;
         private final long position;

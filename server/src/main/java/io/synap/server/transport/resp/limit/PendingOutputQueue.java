@@ -26,7 +26,7 @@ public final class PendingOutputQueue {
     private long textBytes;
     /** The sent part of the first element, if that is a large value. */
     private int sent;
-    /** What the present call of {@link #drain} has written. */
+    /** The output of the current call of {@link #drain}. */
     private long written;
 
     public void add(List<ReplyPart> parts, long position) {

@@ -4,7 +4,7 @@ import io.synap.server.core.command.CommandCatalogue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What one event loop has executed since the start, for INFO. Only that loop writes; another thread may see earlier values. */
+/** One event loop's command counts since the start, for INFO. Only that loop writes; others may see stale values. */
 public final class RespCommandCounters {
     /** As in Redis, because scripts can make up prefixes. */
     private static final int PREFIXES_MAX = 128;

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp.stats;
 
 import io.synap.server.core.metrics.TrafficSource;
 
-/** What is counted of the Redis protocol. */
+/** The counters of the Redis protocol. */
 public enum RespCounter {
     CONNECTIONS_OPENED,
     CONNECTIONS_CLOSED,

@@ -1,4 +1,4 @@
-/** What the RESP server records about its requests: counters, metrics, spans and the slow log. */
+/** Request statistics of the RESP server: counters, metrics, spans and the slow log. */
 @NullMarked
 package io.synap.server.transport.resp.stats;
 
