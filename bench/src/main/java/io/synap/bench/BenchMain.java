@@ -1,8 +1,8 @@
 package io.synap.bench;
 
-import io.synap.bench.guard.CompareResultsCommand;
+import io.synap.bench.guard.BenchCompareCommand;
 import io.synap.bench.guard.RegressionGuardCommand;
-import io.synap.bench.suite.SuiteRegistry;
+import io.synap.bench.suite.BenchSuiteRegistry;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -21,7 +21,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Benchmarks that compare Synap with other servers on this machine, and the regression guard.",
-        subcommands = {SoakCommand.class, RegressionGuardCommand.class, ReportCommand.class, CompareResultsCommand.class
+        subcommands = {
+            SoakCommand.class,
+            RegressionGuardCommand.class,
+            BenchReportCommand.class,
+            BenchCompareCommand.class
         })
 public final class BenchMain implements Callable<Integer> {
     @Spec
@@ -35,7 +39,7 @@ public final class BenchMain implements Callable<Integer> {
     private List<String> suites = List.of();
 
     @Mixin
-    private final SuiteOptions options = new SuiteOptions();
+    private final BenchSuiteOptions options = new BenchSuiteOptions();
 
     @Mixin
     private final BenchmarkOptions common = new BenchmarkOptions();
@@ -50,7 +54,7 @@ public final class BenchMain implements Callable<Integer> {
 
     static CommandLine commandLine() {
         CommandLine commands = new CommandLine(new BenchMain());
-        SuiteRegistry.ALL.forEach(suite -> commands.addSubcommand(suite.name(), SuiteCommand.of(suite)));
+        BenchSuiteRegistry.ALL.forEach(suite -> commands.addSubcommand(suite.name(), BenchSuiteCommand.of(suite)));
         // The value of --suite can be the name of a subcommand.
         commands.setAllowSubcommandsAsOptionParameters(true);
         // The whole help would hide the message.
@@ -77,16 +81,16 @@ public final class BenchMain implements Callable<Integer> {
         return options.measure(suites.stream().flatMap(this::suites).distinct().toList(), common);
     }
 
-    private Stream<SuiteRegistry.Entry> suites(String name) {
+    private Stream<BenchSuiteRegistry.Entry> suites(String name) {
         if (name.equals("all")) {
-            return SuiteRegistry.ALL.stream();
+            return BenchSuiteRegistry.ALL.stream();
         }
-        return Stream.of(SuiteRegistry.named(name)
+        return Stream.of(BenchSuiteRegistry.named(name)
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(),
                         "unknown suite " + name + "; the suites are "
-                                + SuiteRegistry.ALL.stream()
-                                        .map(SuiteRegistry.Entry::name)
+                                + BenchSuiteRegistry.ALL.stream()
+                                        .map(BenchSuiteRegistry.Entry::name)
                                         .toList() + ", or all")));
     }
 }

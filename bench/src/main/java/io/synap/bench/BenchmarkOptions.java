@@ -1,10 +1,10 @@
 package io.synap.bench;
 
+import io.synap.bench.report.BenchScenarioResult;
+import io.synap.bench.report.BenchSuiteResults;
 import io.synap.bench.report.BenchmarkReport;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.BenchmarkSuite;
-import io.synap.bench.report.ConsoleTable;
-import io.synap.bench.report.SuiteResults;
+import io.synap.bench.report.TextResultsWriter;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.SynapClusterLauncher;
 import io.synap.bench.server.SynapHome;
@@ -53,7 +53,7 @@ final class BenchmarkOptions {
     private Path workFolder;
 
     @Mixin
-    private final ResultFileOptions outputs = new ResultFileOptions();
+    private final BenchOutputOptions outputs = new BenchOutputOptions();
 
     private final BenchmarkReport report = new BenchmarkReport();
 
@@ -125,11 +125,11 @@ final class BenchmarkOptions {
     }
 
     /** Prints the results of a suite, and writes the files with all suites so far; returns the exit code. */
-    int publish(BenchmarkSuite suite, List<BenchmarkRowResult> rows, String peerVersions) throws IOException {
-        SuiteResults results = new SuiteResults(
+    int publish(BenchmarkSuite suite, List<BenchScenarioResult> rows, String peerVersions) throws IOException {
+        BenchSuiteResults results = new BenchSuiteResults(
                 MachineInfo.describe(peerVersions, workFolder, pinning(), Clock.systemUTC()), commandTyped(), rows);
         PrintWriter out = spec.commandLine().getOut();
-        out.print(ConsoleTable.render(results));
+        out.print(TextResultsWriter.render(results));
         out.flush();
         report.add(suite, results);
         outputs.write(report);

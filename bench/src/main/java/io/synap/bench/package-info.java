@@ -1,8 +1,8 @@
 /**
  * Benchmarks that compare Synap with Redis, RabbitMQ and NATS on the same machine. Reading order: {@code BenchMain},
- * {@code harness.BenchmarkRow} and one row, {@code load.OpenLoopGenerator} for keys, {@code broker.BrokerLoadGenerator} for
+ * {@code harness.BenchmarkScenario} and one row, {@code load.OpenLoopGenerator} for keys, {@code broker.BrokerLoadGenerator} for
  * messages, {@code pubsub.FanoutLoadGenerator} for pub/sub, {@code websocket.WebSocketEventLoop} for WebSockets,
- * {@code report.SuiteResults}, {@code guard}.
+ * {@code report.BenchSuiteResults}, {@code guard}.
  */
 @NullMarked
 package io.synap.bench;

@@ -3,10 +3,10 @@ package io.synap.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
-import io.synap.cli.shell.ShellRoot;
+import io.synap.cli.shell.ShellRootCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,10 +27,10 @@ final class UsageTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     private int run(String... words) {
-        CommandContext here = new CommandContext(
-                InputStream.nullInputStream(), out, err, TerminalInfo.NONE, Map.of(), new ClientConnectionCache());
-        CommandLine line = new CommandLine(new ShellRoot());
-        ClientCommands.addTo(line, here);
+        CliContext here = new CliContext(
+                InputStream.nullInputStream(), out, err, TerminalInfo.NONE, Map.of(), new CliClientCache());
+        CommandLine line = new CommandLine(new ShellRootCommand());
+        CliCommandRegistry.addTo(line, here);
         return line.execute(words);
     }
 

@@ -15,8 +15,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -132,7 +132,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
                 overrun();
             }
             if (overrun) {
-                throw new ImageOverrunException("the image of shard " + shard.index() + " at sequence " + sequence
+                throw new ShardImageOverrunException("the image of shard " + shard.index() + " at sequence " + sequence
                         + " was cancelled: too much changed before it was read");
             }
             ShardImageBuffer first = saved.peek();

@@ -1,6 +1,6 @@
 package io.synap.engine;
 
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 
 /**
  * The options of an {@link StorageEngine}.
@@ -9,7 +9,7 @@ import io.synap.engine.kv.AccessTracking;
  * @param valueBytesMax the longest value that an operation may create; replay accepts longer values that were accepted
  * before
  */
-public record EngineOptions(long hashSeed, AccessTracking accessTracking, int valueBytesMax) {
+public record EngineOptions(long hashSeed, LruLfuMode accessTracking, int valueBytesMax) {
     /** The largest allowed {@code valueBytesMax}: 512 MiB. */
     public static final int VALUE_BYTES_LIMIT = 512 << 20;
 

@@ -2,9 +2,8 @@ package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.BTreePageAllocator;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.EvictionPolicy;
@@ -12,9 +11,10 @@ import io.synap.engine.kv.KeyOperationExecutor;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.kv.ShardKeyScanner;
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.queue.ShardQueueStore;
 import io.synap.engine.record.ShardSystemRecordStore;
@@ -25,7 +25,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class Shard implements CollectionCursor.Owner {
     private final ShardSystemRecordStore records;
     private final List<DataTypeStore> families;
     final OperationOutcome replayed = new OperationOutcome();
-    private final ShardRestore restore;
+    private final ShardImageLoader restore;
     private final ShardMigrationState moves;
 
     /** Counts the changes that open images cannot follow. */
@@ -77,7 +77,7 @@ public final class Shard implements CollectionCursor.Owner {
     private boolean tracksAccess;
 
     Shard(int index, EngineOptions options, PagePool pool) {
-        this.tracksAccess = options.accessTracking() != AccessTracking.NONE;
+        this.tracksAccess = options.accessTracking() != LruLfuMode.NONE;
         LruLfuClock accessClock = new LruLfuClock(options.accessTracking(), index * 2L + 1);
         this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);
         this.keys = databases.get(0).keys;
@@ -92,7 +92,7 @@ public final class Shard implements CollectionCursor.Owner {
         this.records = new ShardSystemRecordStore(parts);
         this.families = List.of(queues, streams, topics, sessions, records);
         this.moves = new ShardMigrationState(this, pool, units);
-        this.restore = new ShardRestore(index, databases, this::family, moves);
+        this.restore = new ShardImageLoader(index, databases, this::family, moves);
     }
 
     /** From 0 to 63. */
@@ -177,8 +177,8 @@ public final class Shard implements CollectionCursor.Owner {
         return databases;
     }
 
-    void trackAccess(AccessTracking tracking) {
-        tracksAccess = tracking != AccessTracking.NONE;
+    void trackAccess(LruLfuMode tracking) {
+        tracksAccess = tracking != LruLfuMode.NONE;
         keys.accessClock.track(tracking);
     }
 
@@ -230,7 +230,7 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /** Keeps the value of a large entry readable after the lock is released. */
-    public LargeValue retainLarge(long entry) {
+    public LargeValueHandle retainLarge(long entry) {
         return keys.retainLarge(entry);
     }
 
@@ -286,11 +286,12 @@ public final class Shard implements CollectionCursor.Owner {
      * @throws io.synap.engine.memory.OutOfOffHeapMemoryError if the operating system provides no memory; the state is
      * undefined then, and the node must stop
      */
-    public void apply(long operation, long operationTime, OperationOutcome outcome, ValueSink sink) {
+    public void apply(long operation, long operationTime, OperationOutcome outcome, OperationResultSink sink) {
         apply(operation, operationTime, valueBytesMax, outcome, sink);
     }
 
-    private void apply(long operation, long operationTime, int limit, OperationOutcome outcome, ValueSink sink) {
+    private void apply(
+            long operation, long operationTime, int limit, OperationOutcome outcome, OperationResultSink sink) {
         selectDatabase(EncodedOperation.database(operation));
         if (OperationType.isOfMoves(EncodedOperation.type(operation))) {
             moves.execute(operation, operationTime, outcome);
@@ -309,7 +310,7 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /** The check for repeats is done here, in the order of the log, whichever thread appends to the log. */
-    private void executeOnce(long operation, long now, int limit, OperationOutcome outcome, ValueSink sink) {
+    private void executeOnce(long operation, long now, int limit, OperationOutcome outcome, OperationResultSink sink) {
         outcome.clear();
         if (sessions.answers(operation, outcome, sink)) {
             return;
@@ -320,7 +321,7 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
-    private void execute(long operation, long now, int limit, OperationOutcome outcome, ValueSink sink) {
+    private void execute(long operation, long now, int limit, OperationOutcome outcome, OperationResultSink sink) {
         byte type = EncodedOperation.type(operation);
         if (OperationType.isOfKeys(type)) {
             writer.execute(operation, sequence + 1, now, limit, outcome, sink);
@@ -342,7 +343,7 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
-    private void advance(long most, long now, OperationOutcome outcome, ValueSink sink) {
+    private void advance(long most, long now, OperationOutcome outcome, OperationResultSink sink) {
         long done = writer.advance(most, sequence + 1, now, sink);
         // If the sink is full, keys may be left that are due. Nothing else may be removed before them.
         boolean complete = !sink.isFull();
@@ -412,11 +413,11 @@ public final class Shard implements CollectionCursor.Owner {
      * shards with the same state have the same digest, even with different hash seeds. For tests and checks.
      */
     public long digest() {
-        return digest(DigestSample.ALL);
+        return digest(ShardDigestRange.ALL);
     }
 
     /** As {@link #digest()}, for a part of the state. */
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = databases.digest(sample);
         for (DataTypeStore family : families) {
             digest = KeyHash.mix(digest, family.digest(sample));
@@ -425,8 +426,8 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /** A part that is so small that nobody notices how long its digest takes. */
-    public DigestSample sample(long round) {
-        return DigestSample.of(keys.table.seed(), keyCount(), usedBytes(), round);
+    public ShardDigestRange sample(long round) {
+        return ShardDigestRange.of(keys.table.seed(), keyCount(), usedBytes(), round);
     }
 
     /**
@@ -466,7 +467,11 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** As {@link #apply}, for an operation that was applied by another copy of this shard. */
     public void replay(
-            long expectedSequence, long operationTime, long operation, OperationOutcome outcome, ValueSink sink) {
+            long expectedSequence,
+            long operationTime,
+            long operation,
+            OperationOutcome outcome,
+            OperationResultSink sink) {
         if (EncodedOperation.sequenceAfter(sequence, operation) != expectedSequence) {
             throw new IllegalStateException("shard " + index + " is at sequence " + sequence
                     + ", so the log's operation " + expectedSequence

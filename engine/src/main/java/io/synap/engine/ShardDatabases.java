@@ -7,7 +7,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -136,7 +136,7 @@ public final class ShardDatabases {
         return best;
     }
 
-    long digest(DigestSample sample) {
+    long digest(ShardDigestRange sample) {
         long digest = get(0).keys.digest(sample);
         for (int number = 1; number < made.length; number++) {
             if (keyCount(number) > 0) {

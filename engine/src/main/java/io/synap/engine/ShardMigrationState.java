@@ -2,8 +2,8 @@ package io.synap.engine;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.SingleWriterCounter;
-import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.image.ShardImageBuffer;
@@ -17,7 +17,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ShardMigrationFrames;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import java.util.TreeMap;
@@ -178,7 +178,7 @@ final class ShardMigrationState {
             shard.restoreEnd(sequence, time);
         } else {
             shard.continueAt(sequence - 1, time);
-            shard.replay(sequence, time, content, shard.replayed, ValueSink.NONE);
+            shard.replay(sequence, time, content, shard.replayed, OperationResultSink.NONE);
         }
     }
 
@@ -221,7 +221,7 @@ final class ShardMigrationState {
     }
 
     /** Adds to the digest of the shard. That of a shard that has never moved stays as it is. */
-    long digest(long from, DigestSample sample) {
+    long digest(long from, ShardDigestRange sample) {
         if (step == 0) {
             return from;
         }

@@ -1,8 +1,8 @@
 package io.synap.engine;
 
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardImage;
@@ -89,7 +89,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     /** Changes which access statistics are kept. */
-    public void trackAccess(AccessTracking tracking) {
+    public void trackAccess(LruLfuMode tracking) {
         for (Shard shard : shards) {
             shard.visit();
             try {
@@ -227,7 +227,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         Shard target = shards[shard];
         target.lock();
         try {
-            target.replay(sequence, time, operation, target.replayed, ValueSink.NONE);
+            target.replay(sequence, time, operation, target.replayed, OperationResultSink.NONE);
         } finally {
             target.unlock();
         }

@@ -3,16 +3,16 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.IdempotentOperation;
+import io.synap.protocol.operation.IdempotentRequestId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionRequestId;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
@@ -38,7 +38,7 @@ final class AccountedMemoryTest {
     private static final Bytes ROOM = Bytes.utf8("room");
     private static final Bytes GROUP = Bytes.utf8("group");
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
     private final Shard shard = engine.shard(0);
     private final OperationOutcome outcome = new OperationOutcome();
     private final Arena arena = Arena.ofConfined();
@@ -52,7 +52,7 @@ final class AccountedMemoryTest {
 
     private void apply(Operation operation) {
         var _ = OperationCodec.encode(operation, scratch);
-        shard.apply(scratch, 1_000_000, outcome, ValueSink.NONE);
+        shard.apply(scratch, 1_000_000, outcome, OperationResultSink.NONE);
         assertThat(outcome.applied()).isTrue();
     }
 
@@ -118,7 +118,7 @@ final class AccountedMemoryTest {
     void sessionsWithSomeResultsThatAreNotAnswered() {
         for (int i = 1; i <= 9_000; i++) {
             for (int number = 1; number <= 60; number++) {
-                SessionRequestId stamp = new SessionRequestId(new SessionId(i, 0), number, 1, 0);
+                IdempotentRequestId stamp = new IdempotentRequestId(new IdempotencySessionId(i, 0), number, 1, 0);
                 apply(new IdempotentOperation(new KvOperation.Increment(QUEUE, 1), stamp));
             }
         }

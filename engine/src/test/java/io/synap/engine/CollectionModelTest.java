@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.CollectionReferenceModel.Row;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
@@ -17,9 +17,9 @@ import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 
 /** Collections behave like Java's, and are the same after a replay and in images that are taken while they change. */
 class CollectionModelTest {
-    private static final DigestSample PART = new DigestSample(7, 1, 3);
+    private static final ShardDigestRange PART = new ShardDigestRange(7, 1, 3);
 
     private record Retained(CollectionCursor items, List<Row> rows) {}
 
@@ -57,7 +57,7 @@ class CollectionModelTest {
     private @Nullable Copy copy;
 
     private static StorageEngine engine(long hashSeed) {
-        return new StorageEngine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+        return new StorageEngine(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
     }
 
     @AfterEach
@@ -131,7 +131,7 @@ class CollectionModelTest {
         CollectionReferenceModel present = model.get(key);
         int choice = random.nextInt(1000);
         if (choice < 60) {
-            var _ = apply(new SystemOperation.Advance(1 + random.nextInt(100), List.of()));
+            var _ = apply(new ShardControlOperation.Advance(1 + random.nextInt(100), List.of()));
         } else if (choice < 64) {
             assertThat(apply(new KvOperation.Delete(bytes(key), EngineFixture.ALWAYS, false, false))
                             .applied())

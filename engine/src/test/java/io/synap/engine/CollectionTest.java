@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
@@ -21,7 +21,7 @@ import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespText;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -223,7 +223,7 @@ class CollectionTest {
                     2000,
                     i -> member((i == 1999 ? "y" : "x").repeat(400))));
 
-            assertThat(LongStream.range(0, 8).mapToObj(round -> new DigestSample(1, 1, round)))
+            assertThat(LongStream.range(0, 8).mapToObj(round -> new ShardDigestRange(1, 1, round)))
                     .filteredOn(
                             sample -> shard.digest(sample) != other.shardOf(KEY).digest(sample))
                     .hasSize(1);
@@ -240,7 +240,7 @@ class CollectionTest {
         assertThat(shard.usedBytes()).isBetween(physical * 3 / 4, physical * 3 / 2);
 
         try (ShardImage image = store.engine.openImage(shard.index());
-                StorageEngine copy = new StorageEngine(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
+                StorageEngine copy = new StorageEngine(new EngineOptions(7, LruLfuMode.NONE, 1 << 20))) {
             Item most = new CollectionOperation.Range(10, members - 3000L);
             OperationOutcome trimmed =
                     store.apply(operation(CollectionVerb.REMOVE_RANGES, ValueType.SORTED_SET, KEY, 0, 1, i -> most));

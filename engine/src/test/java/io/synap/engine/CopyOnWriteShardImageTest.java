@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.HashTableSegment;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
@@ -14,8 +14,8 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Images while the shard changes in the most difficult ways. */
 final class CopyOnWriteShardImageTest {
-    private static final EngineOptions OPTIONS = new EngineOptions(3, AccessTracking.NONE, 1 << 20);
+    private static final EngineOptions OPTIONS = new EngineOptions(3, LruLfuMode.NONE, 1 << 20);
 
     @Test
     void flushWhileAnImageIsReadIsNoPartOfIt() throws IOException {
@@ -129,7 +129,7 @@ final class CopyOnWriteShardImageTest {
                     assertThat(store.set("{k}" + i, "w").applied()).isTrue();
                 }
                 assertThatThrownBy(() -> image.next((_, _) -> {}))
-                        .isInstanceOf(ImageOverrunException.class)
+                        .isInstanceOf(ShardImageOverrunException.class)
                         .hasMessageContaining("was cancelled");
             }
             try (ShardImage image = store.engine.openImage(shard.index())) {
@@ -217,7 +217,7 @@ final class CopyOnWriteShardImageTest {
             }
             try (ShardImage image = store.engine.openImage(shard.index())) {
                 receive(store, shard, queue, 100);
-                assertThatThrownBy(() -> image.next((_, _) -> {})).isInstanceOf(ImageOverrunException.class);
+                assertThatThrownBy(() -> image.next((_, _) -> {})).isInstanceOf(ShardImageOverrunException.class);
             }
         }
     }
@@ -228,7 +228,7 @@ final class CopyOnWriteShardImageTest {
         var _ = EngineFixture.withEncoded(receive, address -> {
             shard.lock();
             try {
-                shard.apply(address, store.now, outcome, ValueSink.NONE);
+                shard.apply(address, store.now, outcome, OperationResultSink.NONE);
             } finally {
                 shard.unlock();
             }

@@ -2,8 +2,8 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
@@ -21,7 +21,7 @@ class CpuCachePrefetcherTest {
 
     @Test
     void lookaheadChangesNothingAndReleasesAllLocks() {
-        try (EngineFixture store = new EngineFixture(new EngineOptions(42, AccessTracking.LRU, 1 << 20))) {
+        try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20))) {
             SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
             for (int i = 0; i < KEYS; i++) {
                 // Values of every kind: empty, small, several lines, in pieces.

@@ -3,8 +3,8 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Images while keys and rooms change their names and databases. */
 final class DatabaseImageTest {
-    private static final EngineOptions OPTIONS = new EngineOptions(3, AccessTracking.NONE, 1 << 20);
+    private static final EngineOptions OPTIONS = new EngineOptions(3, LruLfuMode.NONE, 1 << 20);
 
     private final OperationWriter writer = new OperationWriter();
 
@@ -107,7 +107,7 @@ final class DatabaseImageTest {
         long operation = written.end();
         EncodedOperation.setDatabase(operation, database);
         OperationOutcome outcome = new OperationOutcome();
-        shard.apply(operation, 1, outcome, ValueSink.NONE);
+        shard.apply(operation, 1, outcome, OperationResultSink.NONE);
         assertThat(outcome.applied()).isTrue();
     }
 }

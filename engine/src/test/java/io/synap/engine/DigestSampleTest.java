@@ -2,13 +2,13 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
@@ -28,7 +28,7 @@ final class DigestSampleTest {
     /** In how many rounds the digests of two shards differ, of which one has another value at one place. */
     private static long differences(
             int items, int changed, Operation before, IntFunction<IntFunction<Operation>> write) {
-        EngineOptions options = new EngineOptions(1, AccessTracking.NONE, LARGE_BYTES);
+        EngineOptions options = new EngineOptions(1, LruLfuMode.NONE, LARGE_BYTES);
         try (EngineFixture left = new EngineFixture(options);
                 EngineFixture right = new EngineFixture(options)) {
             Shard one = left.engine.shard(0);
@@ -42,7 +42,7 @@ final class DigestSampleTest {
                         .isTrue();
             }
             return LongStream.range(0, TURNS << BITS)
-                    .mapToObj(round -> new DigestSample(1, BITS, round))
+                    .mapToObj(round -> new ShardDigestRange(1, BITS, round))
                     .filter(sample -> one.digest(sample) != other.digest(sample))
                     .count();
         }

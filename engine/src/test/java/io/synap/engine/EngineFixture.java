@@ -1,8 +1,8 @@
 package io.synap.engine;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -12,7 +12,7 @@ import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongFunction;
@@ -31,7 +31,7 @@ final class EngineFixture implements AutoCloseable {
     String reported;
 
     EngineFixture() {
-        this(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+        this(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     }
 
     EngineFixture(EngineOptions options) {
@@ -91,7 +91,7 @@ final class EngineFixture implements AutoCloseable {
     }
 
     OperationOutcome advance(Shard shard, long itemsMax) {
-        return apply(shard, new SystemOperation.Advance(itemsMax));
+        return apply(shard, new ShardControlOperation.Advance(itemsMax));
     }
 
     @Nullable

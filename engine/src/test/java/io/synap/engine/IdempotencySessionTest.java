@@ -6,14 +6,14 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.IdempotentOperation;
+import io.synap.protocol.operation.IdempotentRequestId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionRequestId;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import java.util.ArrayList;
@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** What a shard remembers of sessions, and when it forgets it. */
 final class IdempotencySessionTest {
-    private static final SessionId ALICE = new SessionId(1, 2);
-    private static final SessionId BOB = new SessionId(1, 3);
+    private static final IdempotencySessionId ALICE = new IdempotencySessionId(1, 2);
+    private static final IdempotencySessionId BOB = new IdempotencySessionId(1, 3);
 
     private final EngineFixture store = new EngineFixture();
     private final Shard shard = store.shardOf("k");
@@ -38,11 +38,11 @@ final class IdempotencySessionTest {
     }
 
     private static IdempotentOperation in(
-            SessionId session, long number, long answeredBelow, int part, Operation operation) {
-        return new IdempotentOperation(operation, new SessionRequestId(session, number, answeredBelow, part));
+            IdempotencySessionId session, long number, long answeredBelow, int part, Operation operation) {
+        return new IdempotentOperation(operation, new IdempotentRequestId(session, number, answeredBelow, part));
     }
 
-    private OperationOutcome apply(SessionId session, long number, Operation operation) {
+    private OperationOutcome apply(IdempotencySessionId session, long number, Operation operation) {
         return store.apply(shard, in(session, number, 1, 0, operation));
     }
 
@@ -105,7 +105,7 @@ final class IdempotencySessionTest {
         for (int part = 0; part < 3; part++) {
             isRepeated(store.apply(shard, in(ALICE, 7, 7, part, increment(1))), part + 1, part + 1);
         }
-        isDone(store.apply(shard, in(ALICE, 7, 7, SessionLimits.PART_MAX, increment(1))), 4, 4);
+        isDone(store.apply(shard, in(ALICE, 7, 7, IdempotencyLimits.PART_MAX, increment(1))), 4, 4);
     }
 
     @Test
@@ -130,7 +130,7 @@ final class IdempotencySessionTest {
         isRepeated(apply(ALICE, 1, set("new", true)), 0, 2);
         assertThat(store.reported).isEqualTo("old");
 
-        String most = "m".repeat(SessionLimits.VALUE_BYTES_MAX);
+        String most = "m".repeat(IdempotencyLimits.VALUE_BYTES_MAX);
         store.set("k", most);
         apply(ALICE, 2, set("new", true));
         isRepeated(apply(ALICE, 2, set("new", true)), 0, 4);
@@ -172,18 +172,18 @@ final class IdempotencySessionTest {
     void numbersBelowTheWindowAreRefused() {
         apply(ALICE, 1, increment(1));
         apply(ALICE, 2, increment(1));
-        apply(ALICE, SessionLimits.WINDOW + 1L, increment(1));
+        apply(ALICE, IdempotencyLimits.WINDOW + 1L, increment(1));
         isRefused(apply(ALICE, 1, increment(1)), ErrorCode.SESSION_NUMBER_PASSED);
         isRepeated(apply(ALICE, 2, increment(1)), 2, 2);
         apply(ALICE, Long.MAX_VALUE, increment(1));
-        isRefused(apply(ALICE, SessionLimits.WINDOW + 1L, increment(1)), ErrorCode.SESSION_NUMBER_PASSED);
+        isRefused(apply(ALICE, IdempotencyLimits.WINDOW + 1L, increment(1)), ErrorCode.SESSION_NUMBER_PASSED);
         isRepeated(apply(ALICE, Long.MAX_VALUE, increment(1)), 4, 4);
     }
 
     @Test
     void aSessionThatDoesNothingIsForgotten() {
         apply(ALICE, 1, increment(1));
-        store.now += SessionLimits.IDLE_MILLIS - 1;
+        store.now += IdempotencyLimits.IDLE_MILLIS - 1;
         apply(BOB, 1, increment(1));
         assertThat(shard.nextDeadline()).isEqualTo(store.now + 1);
         isRepeated(apply(ALICE, 1, increment(1)), 1, 1);
@@ -192,7 +192,7 @@ final class IdempotencySessionTest {
         assertThat(store.advance(shard, 100).number()).isEqualTo(1);
         assertThat(shard.sessions().count()).isEqualTo(1);
         isRepeated(apply(BOB, 1, increment(1)), 2, 2);
-        store.now += SessionLimits.IDLE_MILLIS;
+        store.now += IdempotencyLimits.IDLE_MILLIS;
         assertThat(store.advance(shard, 100).number()).isEqualTo(1);
         assertThat(shard.sessions().usedBytes()).isZero();
         assertThat(shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
@@ -200,13 +200,13 @@ final class IdempotencySessionTest {
 
     @Test
     void theNumberOfSessionsIsLimited() {
-        for (int i = 1; i <= SessionLimits.SESSIONS_PER_SHARD_MAX; i++) {
-            apply(new SessionId(0, i), 1, increment(1));
+        for (int i = 1; i <= IdempotencyLimits.SESSIONS_PER_SHARD_MAX; i++) {
+            apply(new IdempotencySessionId(0, i), 1, increment(1));
         }
         isRefused(apply(ALICE, 1, increment(1)), ErrorCode.TOO_MANY_SESSIONS);
-        isRepeated(apply(new SessionId(0, 5), 1, increment(1)), 5, 5);
-        isDone(apply(new SessionId(0, 5), 2, increment(1)), 10_001, 10_001);
-        store.now += SessionLimits.IDLE_MILLIS;
+        isRepeated(apply(new IdempotencySessionId(0, 5), 1, increment(1)), 5, 5);
+        isDone(apply(new IdempotencySessionId(0, 5), 2, increment(1)), 10_001, 10_001);
+        store.now += IdempotencyLimits.IDLE_MILLIS;
         assertThat(store.advance(shard, 4_000).number()).isEqualTo(4_000);
         isDone(apply(ALICE, 1, increment(1)), 10_002, 10_003);
         assertThat(shard.sessions().count()).isEqualTo(6_001);
@@ -214,11 +214,11 @@ final class IdempotencySessionTest {
 
     @Test
     void theOldestResultsAreRemovedAtTheSizeLimit() {
-        store.set("k", "v".repeat(SessionLimits.VALUE_BYTES_MAX));
+        store.set("k", "v".repeat(IdempotencyLimits.VALUE_BYTES_MAX));
         int requests = 2_000;
         for (int number = 1; number <= requests; number++) {
-            apply(ALICE, number, set("v".repeat(SessionLimits.VALUE_BYTES_MAX), true));
-            assertThat(shard.sessions().usedBytes()).isLessThan(SessionLimits.SESSION_BYTES_MAX + 1_000L);
+            apply(ALICE, number, set("v".repeat(IdempotencyLimits.VALUE_BYTES_MAX), true));
+            assertThat(shard.sessions().usedBytes()).isLessThan(IdempotencyLimits.SESSION_BYTES_MAX + 1_000L);
         }
         isRefused(apply(ALICE, 1, set("v", true)), ErrorCode.SESSION_NUMBER_PASSED);
         isRepeated(apply(ALICE, requests, set("v", true)), 0, requests + 1L);

@@ -3,14 +3,14 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -129,7 +129,7 @@ final class KeyDeterminismTest {
     }
 
     private static EngineFixture store(long hashSeed) {
-        return new EngineFixture(new EngineOptions(hashSeed, AccessTracking.LRU, VALUE_BYTES_MAX));
+        return new EngineFixture(new EngineOptions(hashSeed, LruLfuMode.LRU, VALUE_BYTES_MAX));
     }
 
     private static List<Logged> run(EngineFixture store, Shard shard, RandomKeyOperations history, int operations) {
@@ -162,7 +162,7 @@ final class KeyDeterminismTest {
         assertThat(right.digest()).isEqualTo(left.digest());
         for (long round = 0; round < 8; round++) {
             // The seed of one of them.
-            DigestSample sample = new DigestSample(1, 3, round);
+            ShardDigestRange sample = new ShardDigestRange(1, 3, round);
             assertThat(right.digest(sample)).isEqualTo(left.digest(sample));
         }
         assertThat(right.usedBytes()).isEqualTo(left.usedBytes());

@@ -11,10 +11,10 @@ import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
-import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.protocol.operation.TopicOperation;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -70,14 +70,16 @@ final class KeyspaceReferenceModel {
                 throw new IllegalArgumentException("the model knows no sessions: " + within);
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
             case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
-            case RecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
-            case SystemOperation.Remember _, SystemOperation.Place _, SystemOperation.Piece _, SystemOperation.Load _ ->
-                throw new IllegalArgumentException("no moves");
-            case SystemOperation.Skip ignored -> {
+            case SystemRecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
+            case ShardControlOperation.Remember _,
+                    ShardControlOperation.Place _,
+                    ShardControlOperation.Piece _,
+                    ShardControlOperation.Load _ -> throw new IllegalArgumentException("no moves");
+            case ShardControlOperation.Skip ignored -> {
                 sequence += EpochSequenceNumbers.SKIPPED - 1;
                 applied = true;
             }
-            case SystemOperation.Advance advance -> {
+            case ShardControlOperation.Advance advance -> {
                 List<Bytes> due = items.entrySet().stream()
                         .filter(e -> e.getValue().deadline() != 0)
                         .filter(e -> e.getValue().deadline() <= now)

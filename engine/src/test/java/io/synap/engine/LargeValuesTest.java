@@ -2,10 +2,10 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -21,7 +21,7 @@ final class LargeValuesTest {
     private static final int MEBIBYTE = 1 << 20;
     private static final Bytes KEY = Bytes.utf8("k");
 
-    private final EngineFixture store = new EngineFixture(new EngineOptions(5, AccessTracking.NONE, 256 * MEBIBYTE));
+    private final EngineFixture store = new EngineFixture(new EngineOptions(5, LruLfuMode.NONE, 256 * MEBIBYTE));
     private final Shard shard = store.shardOf("k");
 
     @AfterEach
@@ -95,7 +95,7 @@ final class LargeValuesTest {
     void aReaderKeepsTheOldValueWhileItGrows() {
         String before = "old!".repeat(50_000);
         store.set("k", before);
-        LargeValue held = store.withEntry("k", shard::retainLarge);
+        LargeValueHandle held = store.withEntry("k", shard::retainLarge);
         store.apply(new KvOperation.Append(KEY, Bytes.utf8("new!".repeat(50_000))));
         assertThat(textOf(held)).isEqualTo(before);
         assertThat(store.get("k")).isEqualTo(before + "new!".repeat(50_000));
@@ -111,7 +111,7 @@ final class LargeValuesTest {
         });
     }
 
-    private static String textOf(@Nullable LargeValue value) {
+    private static String textOf(@Nullable LargeValueHandle value) {
         if (value == null) {
             throw new AssertionError("no such key");
         }

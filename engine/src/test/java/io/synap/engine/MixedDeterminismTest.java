@@ -3,15 +3,15 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.RecordOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.protocol.operation.TopicOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class MixedDeterminismTest {
     private final List<Reading> readings = new ArrayList<>();
 
     private static EngineFixture store(long hashSeed) {
-        return new EngineFixture(new EngineOptions(hashSeed, AccessTracking.LRU, 1 << 20));
+        return new EngineFixture(new EngineOptions(hashSeed, LruLfuMode.LRU, 1 << 20));
     }
 
     @Test
@@ -104,7 +104,7 @@ final class MixedDeterminismTest {
         OperationOutcome outcome = EngineFixture.withEncoded(operation, address -> {
             growth[0] = isAdmitted(operation) ? shard.growth(address, store.now) : Integer.MAX_VALUE;
             // Not all returned values are entries.
-            shard.apply(address, store.now, store.outcome, ValueSink.NONE);
+            shard.apply(address, store.now, store.outcome, OperationResultSink.NONE);
             return store.outcome;
         });
         assertThat(shard.usedBytes() - usedBytes)
@@ -130,7 +130,7 @@ final class MixedDeterminismTest {
                 || operation instanceof TopicOperation.CreateTopic
                 || operation instanceof TopicOperation.CreateGroup
                 || operation instanceof TopicOperation.Join
-                || operation instanceof RecordOperation;
+                || operation instanceof SystemRecordOperation;
     }
 
     private void assertReplayed(Shard live, Reading from, boolean restores) {
@@ -153,7 +153,7 @@ final class MixedDeterminismTest {
             assertThat(shard.sequence()).isEqualTo(live.sequence());
             assertThat(shard.digest()).isEqualTo(live.digest());
             for (long part = 0; part < 1 << PART_BITS; part++) {
-                DigestSample sample = new DigestSample(random.nextLong(), PART_BITS, part);
+                ShardDigestRange sample = new ShardDigestRange(random.nextLong(), PART_BITS, part);
                 assertThat(shard.digest(sample)).isEqualTo(live.digest(sample));
             }
             assertThat(shard.usedBytes()).isEqualTo(live.usedBytes());

@@ -3,11 +3,11 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Expired keys are listed in the log, and listing them does not change the result. */
 final class NamedExpiryTest {
     /** Accepts names up to a limit, like the server for its log. */
-    private static final class Names implements ValueSink {
+    private static final class Names implements OperationResultSink {
         private final int namesMax;
         private final List<Bytes> taken = new ArrayList<>();
 
@@ -34,8 +34,8 @@ final class NamedExpiryTest {
             return taken.size() >= namesMax;
         }
 
-        SystemOperation.Advance logged(long itemsMax) {
-            return new SystemOperation.Advance(isFull() ? taken.size() : itemsMax, taken);
+        ShardControlOperation.Advance logged(long itemsMax) {
+            return new ShardControlOperation.Advance(isFull() ? taken.size() : itemsMax, taken);
         }
     }
 
@@ -62,7 +62,7 @@ final class NamedExpiryTest {
         SplittableRandom random = RandomTestSeed.random("replayWithNamesGivesTheSameState");
         RandomKeyOperations history = new RandomKeyOperations(random, 500, 30_000);
         try (EngineFixture store = new EngineFixture();
-                EngineFixture copy = new EngineFixture(new EngineOptions(7, AccessTracking.NONE, 1 << 20))) {
+                EngineFixture copy = new EngineFixture(new EngineOptions(7, LruLfuMode.NONE, 1 << 20))) {
             Shard shard = store.shardOf(RandomKeyOperations.shardKey());
             int named = 0;
             for (int i = 0; i < 30_000; i++) {
@@ -70,7 +70,7 @@ final class NamedExpiryTest {
                 store.now = history.now;
                 Operation logged = operation;
                 boolean applied;
-                if (operation instanceof SystemOperation.Advance advance) {
+                if (operation instanceof ShardControlOperation.Advance advance) {
                     Names names = new Names(1 + random.nextInt(3));
                     applied = advance(store, shard, advance.itemsMax(), names).applied();
                     logged = names.logged(advance.itemsMax());
@@ -91,8 +91,8 @@ final class NamedExpiryTest {
         }
     }
 
-    private static OperationOutcome advance(EngineFixture store, Shard shard, long itemsMax, ValueSink sink) {
-        return EngineFixture.withEncoded(new SystemOperation.Advance(itemsMax), address -> {
+    private static OperationOutcome advance(EngineFixture store, Shard shard, long itemsMax, OperationResultSink sink) {
+        return EngineFixture.withEncoded(new ShardControlOperation.Advance(itemsMax), address -> {
             shard.lock();
             try {
                 shard.apply(address, store.now, store.outcome, sink);

@@ -6,7 +6,7 @@ import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
@@ -48,7 +48,9 @@ final class RandomKeyOperations {
             case 7, 8 -> new KvOperation.Append(key, value());
             case 9, 10 -> new KvOperation.SetRange(key, random.nextInt(-1, 60_000) / 3, value());
             case 11 ->
-                random.nextInt(500) == 0 ? new SystemOperation.Skip() : new SystemOperation.Advance(random.nextInt(5));
+                random.nextInt(500) == 0
+                        ? new ShardControlOperation.Skip()
+                        : new ShardControlOperation.Advance(random.nextInt(5));
             default -> new KvOperation.Set(key, value(), expiry(), condition(), random.nextBoolean());
         };
     }

@@ -1,14 +1,15 @@
 package io.synap.engine;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.IdempotentOperation;
+import io.synap.protocol.operation.IdempotentRequestId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionRequestId;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
@@ -21,7 +22,6 @@ import io.synap.protocol.operation.StreamOperation.Field;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
-import io.synap.protocol.operation.SystemOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,17 +58,18 @@ final class RandomMixedOperations {
             case 5, 6 -> room();
             case 7, 8 -> group();
             case 9 -> records.next(random.nextInt(1_000));
-            default -> new SystemOperation.Advance(1 + random.nextInt(60));
+            default -> new ShardControlOperation.Advance(1 + random.nextInt(60));
         };
-        boolean alone = operation instanceof SystemOperation || operation instanceof KvOperation.Flush;
+        boolean alone = operation instanceof ShardControlOperation || operation instanceof KvOperation.Flush;
         return alone || random.nextInt(4) > 0 ? operation : inSession(operation);
     }
 
     /** Usually the next number; sometimes one that was used before. */
     private Operation inSession(Operation operation) {
         long number = random.nextInt(4) == 0 ? Math.max(1, sessionNumber - random.nextInt(20)) : ++sessionNumber;
-        SessionId session = new SessionId(7, random.nextInt(3));
-        return new IdempotentOperation(operation, new SessionRequestId(session, number, Math.max(1, number - 50), 0));
+        IdempotencySessionId session = new IdempotencySessionId(7, random.nextInt(3));
+        return new IdempotentOperation(
+                operation, new IdempotentRequestId(session, number, Math.max(1, number - 50), 0));
     }
 
     private Bytes name(String kind) {

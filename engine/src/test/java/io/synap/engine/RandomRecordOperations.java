@@ -1,7 +1,7 @@
 package io.synap.engine;
 
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import java.util.SplittableRandom;
 
 /** Random changes of a few records of one shard. Some expect a version that the record does not have. */
@@ -15,20 +15,21 @@ final class RandomRecordOperations {
     }
 
     /** @param version one that the record may have */
-    RecordOperation next(long version) {
+    SystemRecordOperation next(long version) {
         Bytes name = Bytes.utf8(RandomKeyOperations.shardKey() + "user" + random.nextInt(NAMES));
         long expected = switch (random.nextInt(4)) {
             case 0 -> 0;
             case 1 -> version;
-            default -> RecordOperation.ANY_VERSION;
+            default -> SystemRecordOperation.ANY_VERSION;
         };
         return random.nextInt(4) == 0
-                ? new RecordOperation.Remove(name, expected)
-                : new RecordOperation.Put(name, value(), expected);
+                ? new SystemRecordOperation.Remove(name, expected)
+                : new SystemRecordOperation.Put(name, value(), expected);
     }
 
     private Bytes value() {
-        byte[] value = new byte[random.nextInt(200) == 0 ? RecordOperation.VALUE_BYTES_MAX + 1 : random.nextInt(300)];
+        byte[] value =
+                new byte[random.nextInt(200) == 0 ? SystemRecordOperation.VALUE_BYTES_MAX + 1 : random.nextInt(300)];
         random.nextBytes(value);
         return Bytes.of(value);
     }

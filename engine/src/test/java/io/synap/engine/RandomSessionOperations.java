@@ -1,12 +1,12 @@
 package io.synap.engine;
 
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.IdempotentOperation;
+import io.synap.protocol.operation.IdempotentRequestId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionRequestId;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -22,11 +22,11 @@ final class RandomSessionOperations {
     private record Place(long number, int part) {}
 
     private static final class Client {
-        final SessionId id;
+        final IdempotencySessionId id;
         long next = 1;
         final Map<Place, Operation> sent = new HashMap<>();
 
-        Client(SessionId id) {
+        Client(IdempotencySessionId id) {
             this.id = id;
         }
     }
@@ -39,14 +39,14 @@ final class RandomSessionOperations {
         this.random = random;
         this.keys = new RandomKeyOperations(random, keys, 10_000);
         for (int i = 0; i < SESSIONS; i++) {
-            clients[i] = new Client(new SessionId(random.nextLong(), i));
+            clients[i] = new Client(new IdempotencySessionId(random.nextLong(), i));
         }
     }
 
     Operation next() {
         if (random.nextInt(200) == 0) {
-            keys.now += random.nextLong(SessionLimits.IDLE_MILLIS / 2);
-            return new SystemOperation.Advance(random.nextInt(4));
+            keys.now += random.nextLong(IdempotencyLimits.IDLE_MILLIS / 2);
+            return new ShardControlOperation.Advance(random.nextInt(4));
         }
         Operation operation = keys.next();
         boolean keyed =
@@ -59,15 +59,15 @@ final class RandomSessionOperations {
         if (random.nextInt(3) > 0) {
             client.next += 1 + random.nextInt(2);
         } else if (random.nextInt(400) == 0) {
-            client.next += random.nextInt(2 * SessionLimits.WINDOW);
+            client.next += random.nextInt(2 * IdempotencyLimits.WINDOW);
         }
         long number = Math.max(1, client.next - (random.nextBoolean() ? 0 : random.nextInt(40)));
         if (random.nextInt(100) == 0) {
-            number = Math.max(1, number - SessionLimits.WINDOW);
+            number = Math.max(1, number - IdempotencyLimits.WINDOW);
         }
         Place place = new Place(number, random.nextInt(PARTS));
         Operation same = client.sent.computeIfAbsent(place, absent -> operation);
         long answeredBelow = Math.max(1, number - (random.nextBoolean() ? 300 : random.nextInt(30)));
-        return new IdempotentOperation(same, new SessionRequestId(client.id, number, answeredBelow, place.part()));
+        return new IdempotentOperation(same, new IdempotentRequestId(client.id, number, answeredBelow, place.part()));
     }
 }

@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
@@ -75,8 +75,8 @@ final class RandomTopicOperations {
         };
     }
 
-    private SystemOperation.Advance advance() {
-        return new SystemOperation.Advance(random.nextInt(4));
+    private ShardControlOperation.Advance advance() {
+        return new ShardControlOperation.Advance(random.nextInt(4));
     }
 
     private List<PartitionOffset> offsets() {

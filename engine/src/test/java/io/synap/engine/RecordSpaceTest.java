@@ -8,8 +8,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.RecordOperation;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,23 +32,23 @@ final class RecordSpaceTest {
                 List<SystemRecordState> all = List.copyOf(model.values());
                 long version =
                         all.isEmpty() ? 7 : all.get(random.nextInt(all.size())).version();
-                RecordOperation operation = history.next(version);
+                SystemRecordOperation operation = history.next(version);
                 assertThat(EngineFixture.withEncoded(operation, OperationCodec::decode))
                         .isEqualTo(operation);
                 OperationOutcome outcome = store.apply(shard, operation);
                 switch (operation) {
-                    case RecordOperation.Put put -> check(put, outcome, model);
-                    case RecordOperation.Remove remove -> check(remove, outcome, model);
+                    case SystemRecordOperation.Put put -> check(put, outcome, model);
+                    case SystemRecordOperation.Remove remove -> check(remove, outcome, model);
                 }
                 assertThat(shard.records().all()).containsExactlyInAnyOrderElementsOf(model.values());
             }
         }
     }
 
-    private void check(RecordOperation.Put put, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
+    private void check(SystemRecordOperation.Put put, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
         if (!matches(put.expectedVersion(), model.get(put.name()))) {
             assertThat(outcome.rejection()).isEqualTo(ErrorCode.VERSION_MISMATCH);
-        } else if (put.value().length() > RecordOperation.VALUE_BYTES_MAX) {
+        } else if (put.value().length() > SystemRecordOperation.VALUE_BYTES_MAX) {
             assertThat(outcome.rejection()).isEqualTo(ErrorCode.VALUE_TOO_LARGE);
         } else {
             assertThat(outcome.version()).isEqualTo(shard.sequence());
@@ -57,7 +57,7 @@ final class RecordSpaceTest {
     }
 
     private static void check(
-            RecordOperation.Remove remove, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
+            SystemRecordOperation.Remove remove, OperationOutcome outcome, Map<Bytes, SystemRecordState> model) {
         if (matches(remove.expectedVersion(), model.get(remove.name()))) {
             assertThat(outcome.rejection()).isNull();
             assertThat(outcome.applied()).isEqualTo(model.remove(remove.name()) != null);
@@ -67,17 +67,17 @@ final class RecordSpaceTest {
     }
 
     private static boolean matches(long expected, @Nullable SystemRecordState present) {
-        return expected == RecordOperation.ANY_VERSION || expected == (present == null ? 0 : present.version());
+        return expected == SystemRecordOperation.ANY_VERSION || expected == (present == null ? 0 : present.version());
     }
 
     @Test
     void flushAndExpiryLeaveRecords() {
         try (store) {
             Bytes name = Bytes.utf8(RandomKeyOperations.shardKey());
-            store.apply(shard, new RecordOperation.Put(name, Bytes.utf8("secret"), 0));
+            store.apply(shard, new SystemRecordOperation.Put(name, Bytes.utf8("secret"), 0));
             store.apply(shard, new KvOperation.Flush());
             store.now = Long.MAX_VALUE >> 1;
-            store.apply(shard, new SystemOperation.Advance(100));
+            store.apply(shard, new ShardControlOperation.Advance(100));
             assertThat(shard.records().find(name.toArray())).isNotNull();
             assertThat(shard.keyCount()).isZero();
         }

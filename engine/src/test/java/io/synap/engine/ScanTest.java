@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
@@ -16,8 +16,7 @@ final class ScanTest {
     void keysThatExistDuringTheWholeScanAreVisited() {
         SplittableRandom random = RandomTestSeed.random("keysThatExistDuringTheWholeScanAreVisited");
         for (int round = 0; round < 30; round++) {
-            try (EngineFixture store =
-                    new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1000))) {
+            try (EngineFixture store = new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.NONE, 1000))) {
                 Shard shard = store.shardOf("{k}");
                 int kept = random.nextInt(1, 3_000);
                 for (int i = 0; i < kept; i++) {

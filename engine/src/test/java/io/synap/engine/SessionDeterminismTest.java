@@ -3,12 +3,12 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.IdempotentOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class SessionDeterminismTest {
                 Supplier<String> context = () -> step + ": " + operation;
                 switch (operation) {
                     case IdempotentOperation within -> check(context, within, store, outcome);
-                    case SystemOperation.Advance advance -> check(context, advance, store, outcome);
+                    case ShardControlOperation.Advance advance -> check(context, advance, store, outcome);
                     default -> {
                         keys.apply(operation, store.now);
                         assertThat(outcome.applied()).as(context).isEqualTo(keys.applied);
@@ -98,7 +98,10 @@ final class SessionDeterminismTest {
     }
 
     private void check(
-            Supplier<String> context, SystemOperation.Advance advance, EngineFixture store, OperationOutcome outcome) {
+            Supplier<String> context,
+            ShardControlOperation.Advance advance,
+            EngineFixture store,
+            OperationOutcome outcome) {
         long now = Math.max(store.now, keys.time);
         keys.apply(advance, store.now);
         long ended = sessions.advance(Math.max(0, advance.itemsMax() - keys.number), now);
@@ -162,7 +165,7 @@ final class SessionDeterminismTest {
     }
 
     private static EngineFixture store(long hashSeed) {
-        return new EngineFixture(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+        return new EngineFixture(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
     }
 
     private static List<Logged> run(EngineFixture store, Shard shard, RandomSessionOperations history, int operations) {

@@ -1,9 +1,9 @@
 package io.synap.engine;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionRequestId;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.protocol.operation.IdempotentRequestId;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +15,7 @@ final class SessionReferenceModel {
     /** The result of an operation; null if it is forgotten. */
     record Result(long number, long version, @Nullable String reported) {
         boolean isForgotten() {
-            return reported != null && reported.length() > SessionLimits.VALUE_BYTES_MAX;
+            return reported != null && reported.length() > IdempotencyLimits.VALUE_BYTES_MAX;
         }
     }
 
@@ -29,7 +29,7 @@ final class SessionReferenceModel {
         final Map<Place, Result> results = new HashMap<>();
     }
 
-    private final Map<SessionId, Session> sessions = new HashMap<>();
+    private final Map<IdempotencySessionId, Session> sessions = new HashMap<>();
 
     int count() {
         return sessions.size();
@@ -37,7 +37,7 @@ final class SessionReferenceModel {
 
     /** Why the operation is refused; null if it is accepted. */
     @Nullable
-    ErrorCode refusal(SessionRequestId stamp) {
+    ErrorCode refusal(IdempotentRequestId stamp) {
         Session session = sessions.get(stamp.session());
         if (session != null && stamp.number() <= session.floor) {
             return ErrorCode.SESSION_NUMBER_PASSED;
@@ -48,25 +48,25 @@ final class SessionReferenceModel {
 
     /** The cached result; null for a new operation. */
     @Nullable
-    Result result(SessionRequestId stamp) {
+    Result result(IdempotentRequestId stamp) {
         Session session = sessions.get(stamp.session());
         return session == null ? null : session.results.get(new Place(stamp.number(), stamp.part()));
     }
 
-    void executed(SessionRequestId stamp, Result result, long sequence, long now) {
+    void executed(IdempotentRequestId stamp, Result result, long sequence, long now) {
         Session session = sessions.computeIfAbsent(stamp.session(), absent -> new Session());
         session.lastMillis = now;
         session.lastSequence = sequence;
         session.highest = Math.max(session.highest, stamp.number());
-        session.floor =
-                Math.max(session.floor, Math.max(stamp.answeredBelow() - 1, session.highest - SessionLimits.WINDOW));
+        session.floor = Math.max(
+                session.floor, Math.max(stamp.answeredBelow() - 1, session.highest - IdempotencyLimits.WINDOW));
         session.results.put(new Place(stamp.number(), stamp.part()), result);
     }
 
     /** Ends at most this many expired sessions; returns how many. */
     long advance(long most, long now) {
-        List<Map.Entry<SessionId, Session>> due = sessions.entrySet().stream()
-                .filter(each -> each.getValue().lastMillis + SessionLimits.IDLE_MILLIS <= now)
+        List<Map.Entry<IdempotencySessionId, Session>> due = sessions.entrySet().stream()
+                .filter(each -> each.getValue().lastMillis + IdempotencyLimits.IDLE_MILLIS <= now)
                 .sorted(Comparator.comparingLong(each -> each.getValue().lastSequence))
                 .limit(most)
                 .toList();

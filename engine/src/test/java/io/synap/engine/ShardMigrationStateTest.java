@@ -3,9 +3,9 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.ScratchMemoryRegion;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -13,12 +13,12 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.IdempotentOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.ShardMigrationFrames;
-import io.synap.protocol.operation.SystemOperation;
-import io.synap.protocol.state.DigestSample;
-import io.synap.protocol.state.ImageOverrunException;
+import io.synap.protocol.operation.SystemRecordOperation;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import java.io.ByteArrayOutputStream;
@@ -51,13 +51,13 @@ final class ShardMigrationStateTest {
         EngineFixture member = store();
 
         private EngineFixture store() {
-            return new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.LRU, 1 << 20));
+            return new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.LRU, 1 << 20));
         }
 
         /** Returns the encoded operation if it has changed the shard. */
         byte[] execute(Operation operation) {
             return EngineFixture.withEncoded(operation, address -> {
-                shard.apply(address, history.now(), leader.outcome, ValueSink.NONE);
+                shard.apply(address, history.now(), leader.outcome, OperationResultSink.NONE);
                 if (!leader.outcome.applied()) {
                     return new byte[0];
                 }
@@ -68,10 +68,10 @@ final class ShardMigrationStateTest {
         }
 
         void place(State state, int group, long moves) throws IOException {
-            step(new SystemOperation.Place(new ShardPlacement(state, group, moves)));
+            step(new ShardControlOperation.Place(new ShardPlacement(state, group, moves)));
         }
 
-        void step(SystemOperation operation) throws IOException {
+        void step(ShardControlOperation operation) throws IOException {
             assertThat(execute(operation)).isNotEmpty();
             if (random.nextInt(3) == 0) {
                 ByteArrayOutputStream items = new ByteArrayOutputStream();
@@ -112,10 +112,10 @@ final class ShardMigrationStateTest {
     private void move(Members from, Members to, int moves) throws IOException {
         run(from, 1_500);
         frames.reset();
-        long records = to.shard.records().digest(DigestSample.ALL);
+        long records = to.shard.records().digest(ShardDigestRange.ALL);
         to.place(State.ARRIVING, 1, moves);
         // An attempt that is given up.
-        to.step(new SystemOperation.Piece(Bytes.utf8("incomplete")));
+        to.step(new ShardControlOperation.Piece(Bytes.utf8("incomplete")));
         to.place(State.ARRIVING, 1, moves);
         ByteArrayOutputStream items = new ByteArrayOutputStream();
         try (ShardImage image = from.leader.engine.openImage(from.shard.index())) {
@@ -137,11 +137,11 @@ final class ShardMigrationStateTest {
         assertThat(dataOf(to.shard)).isEqualTo(dataOf(from.shard));
         assertThat(to.shard.nextDeadline()).isEqualTo(from.shard.nextDeadline());
         assertThat(to.shard.sequence()).isGreaterThan(from.shard.sequence());
-        assertThat(to.shard.records().digest(DigestSample.ALL)).isEqualTo(records);
+        assertThat(to.shard.records().digest(ShardDigestRange.ALL)).isEqualTo(records);
 
         try (ShardImage open = from.leader.engine.openImage(from.shard.index())) {
             from.place(State.AWAY, 2, moves + 1);
-            assertThatThrownBy(() -> open.next((address, length) -> {})).isInstanceOf(ImageOverrunException.class);
+            assertThatThrownBy(() -> open.next((address, length) -> {})).isInstanceOf(ShardImageOverrunException.class);
         }
         assertThat(from.shard.usedBytes()).isEqualTo(from.shard.records().usedBytes());
     }
@@ -150,9 +150,9 @@ final class ShardMigrationStateTest {
         for (int i = 0; i < operations; i++) {
             Operation operation = history.next();
             // Members of a cluster skip no numbers, and write no records in sessions.
-            boolean never = operation instanceof SystemOperation.Skip
+            boolean never = operation instanceof ShardControlOperation.Skip
                     || (operation instanceof IdempotentOperation within
-                            && within.operation() instanceof RecordOperation);
+                            && within.operation() instanceof SystemRecordOperation);
             byte[] encoded = never ? new byte[0] : group.execute(operation);
             if (encoded.length > 0 && !OperationType.isOfRecords(encoded[0])) {
                 frame(group.shard.sequence(), group.shard.time(), encoded);
@@ -173,10 +173,10 @@ final class ShardMigrationStateTest {
         frames.reset();
         for (int at = 0; at < all.length; ) {
             int end = Math.min(all.length, at + 1 + random.nextInt(all.length / 2 + 1));
-            to.step(new SystemOperation.Piece(Bytes.of(Arrays.copyOfRange(all, at, end))));
+            to.step(new ShardControlOperation.Piece(Bytes.of(Arrays.copyOfRange(all, at, end))));
             at = end;
         }
-        to.step(new SystemOperation.Load(from.shard.sequence()));
+        to.step(new ShardControlOperation.Load(from.shard.sequence()));
     }
 
     private static long hashOf(long entry) {
@@ -198,10 +198,10 @@ final class ShardMigrationStateTest {
         } while (cursor != 0);
         return List.of(
                 entries.stream().mapToLong(Long::longValue).sum(),
-                shard.queues().digest(DigestSample.ALL),
-                shard.streams().digest(DigestSample.ALL),
-                shard.topics().digest(DigestSample.ALL),
-                shard.sessions().digest(DigestSample.ALL),
+                shard.queues().digest(ShardDigestRange.ALL),
+                shard.streams().digest(ShardDigestRange.ALL),
+                shard.topics().digest(ShardDigestRange.ALL),
+                shard.sessions().digest(ShardDigestRange.ALL),
                 shard.usedBytes() - shard.records().usedBytes());
     }
 }

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** The functions of a shard other than operations: memory, samples, statistics, replay, locking. */
 final class ShardTest {
-    private static final EngineOptions OPTIONS = new EngineOptions(7, AccessTracking.LRU, 1 << 20);
+    private static final EngineOptions OPTIONS = new EngineOptions(7, LruLfuMode.LRU, 1 << 20);
 
     private final EngineFixture store = new EngineFixture(OPTIONS);
 
@@ -60,7 +60,7 @@ final class ShardTest {
         long key = EncodedOperation.key(operation);
         for (int i = 0; i < times; i++) {
             shard.lock();
-            shard.apply(operation, store.now + i % 500, outcome, ValueSink.NONE);
+            shard.apply(operation, store.now + i % 500, outcome, OperationResultSink.NONE);
             long entry = shard.find(key, 1, store.now);
             shard.unlock();
             if (entry == 0) {
@@ -102,7 +102,7 @@ final class ShardTest {
         for (int i = 0; i < 2_000; i++) {
             store.setExpiring("{k}" + i, "v".repeat(i * 11), 1_000);
         }
-        LargeValue held = retained("{k}1999");
+        LargeValueHandle held = retained("{k}1999");
         store.apply(shard, new KvOperation.Flush());
         tidy(shard);
         assertThat(shard.usedBytes()).isZero();
@@ -149,7 +149,7 @@ final class ShardTest {
     void aReaderKeepsALargeValueAsItWas() {
         String value = "0123456789".repeat(20_000);
         store.set("k", value);
-        try (LargeValue held = retained("k")) {
+        try (LargeValueHandle held = retained("k")) {
             store.apply(new KvOperation.SetRange(Bytes.utf8("k"), 5, Bytes.utf8("xxx")));
             store.apply(new KvOperation.Append(Bytes.utf8("k"), Bytes.utf8("tail")));
             assertThat(textOf(held)).isEqualTo(value);
@@ -202,12 +202,12 @@ final class ShardTest {
 
     @Test
     void usesCountFromWhenTheyAreTracked() {
-        try (EngineFixture tracked = new EngineFixture(new EngineOptions(7, AccessTracking.NONE, 1000))) {
+        try (EngineFixture tracked = new EngineFixture(new EngineOptions(7, LruLfuMode.NONE, 1000))) {
             tracked.set("k", "v");
             tracked.now += 60_000;
             Long untracked = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(untracked).isEqualTo(60_000);
-            tracked.engine.trackAccess(AccessTracking.LRU);
+            tracked.engine.trackAccess(LruLfuMode.LRU);
             Long used = tracked.withEntry("k", e -> KeyValueEntry.idleMillis(e, tracked.now));
             assertThat(used).isZero();
         }
@@ -215,7 +215,7 @@ final class ShardTest {
 
     @Test
     void theLeastFrequentlyUsedKeyIsEvicted() {
-        try (EngineFixture lfu = new EngineFixture(new EngineOptions(7, AccessTracking.LFU, 1000))) {
+        try (EngineFixture lfu = new EngineFixture(new EngineOptions(7, LruLfuMode.LFU, 1000))) {
             for (int i = 0; i < 4; i++) {
                 lfu.set("{k}" + i, "v");
                 for (int n = 0; n < 100 && i != 2; n++) {
@@ -300,7 +300,7 @@ final class ShardTest {
     private int applyOften(Shard shard, long operation, OperationOutcome outcome) {
         for (int i = 0; i < 50_000; i++) {
             shard.lock();
-            shard.apply(operation, store.now, outcome, ValueSink.NONE);
+            shard.apply(operation, store.now, outcome, OperationResultSink.NONE);
             shard.unlock();
         }
         return 0;
@@ -313,15 +313,15 @@ final class ShardTest {
         });
     }
 
-    private LargeValue retained(String key) {
-        LargeValue held = store.withEntry(key, store.shardOf(key)::retainLarge);
+    private LargeValueHandle retained(String key) {
+        LargeValueHandle held = store.withEntry(key, store.shardOf(key)::retainLarge);
         if (held == null) {
             throw new AssertionError("no such key");
         }
         return held;
     }
 
-    private static String textOf(LargeValue value) {
+    private static String textOf(LargeValueHandle value) {
         try (Arena arena = Arena.ofConfined()) {
             long at = arena.allocate(value.length()).address();
             value.copy(0, value.length(), at);

@@ -2,7 +2,7 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Memory after random keys were deleted, which leaves a few entries in almost every page. */
 final class SparsePagesTest {
     private static final int KEYS = 60_000;
-    private static final EngineOptions OPTIONS = new EngineOptions(11, AccessTracking.NONE, 1 << 20);
+    private static final EngineOptions OPTIONS = new EngineOptions(11, LruLfuMode.NONE, 1 << 20);
 
     private final EngineFixture store = new EngineFixture(OPTIONS);
     private final Shard shard = store.shardOf("{k}");
@@ -95,7 +95,7 @@ final class SparsePagesTest {
         SplittableRandom random = RandomTestSeed.random("anImageIsTheSameWhilePagesAreEmptied");
         fill();
         thinOut(random);
-        try (EngineFixture copy = new EngineFixture(new EngineOptions(12, AccessTracking.NONE, 1 << 20));
+        try (EngineFixture copy = new EngineFixture(new EngineOptions(12, LruLfuMode.NONE, 1 << 20));
                 ShardImage image = store.engine.openImage(shard.index())) {
             long digest = shard.digest();
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();

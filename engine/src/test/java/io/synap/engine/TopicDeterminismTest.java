@@ -3,13 +3,13 @@ package io.synap.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
@@ -45,7 +45,7 @@ final class TopicDeterminismTest {
                 OperationOutcome outcome = store.apply(shard, operation);
                 int step = i;
                 Supplier<String> context = () -> step + ": " + operation;
-                if (operation instanceof SystemOperation.Advance advance) {
+                if (operation instanceof ShardControlOperation.Advance advance) {
                     expire(store, advance, outcome, context);
                 } else if (operation instanceof TopicOperation.ResumeSessions) {
                     boolean any = false;
@@ -104,7 +104,10 @@ final class TopicDeterminismTest {
 
     /** Removes as many expired members as allowed, the earliest first. */
     private void expire(
-            EngineFixture store, SystemOperation.Advance advance, OperationOutcome outcome, Supplier<String> context) {
+            EngineFixture store,
+            ShardControlOperation.Advance advance,
+            OperationOutcome outcome,
+            Supplier<String> context) {
         List<Long> due = new ArrayList<>();
         groups.values().forEach(each -> due.addAll(each.due(store.now)));
         long expected = Math.min(advance.itemsMax(), due.size());
@@ -157,7 +160,7 @@ final class TopicDeterminismTest {
             RandomTopicOperations history = new RandomTopicOperations(random);
             try (EngineFixture store = new EngineFixture();
                     EngineFixture copy =
-                            new EngineFixture(new EngineOptions(random.nextLong(), AccessTracking.NONE, 1 << 20))) {
+                            new EngineFixture(new EngineOptions(random.nextLong(), LruLfuMode.NONE, 1 << 20))) {
                 Shard shard = store.shardOf(RandomKeyOperations.shardKey());
                 List<Logged> log = new ArrayList<>();
                 run(store, shard, history, random.nextInt(1_000), log);

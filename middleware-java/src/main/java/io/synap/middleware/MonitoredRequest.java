@@ -42,7 +42,7 @@ public final class MonitoredRequest {
     final HttpBodyCapture responseBody;
 
     private final RequestMonitor.Content content;
-    private final RecordBatchSender batches;
+    private final RequestRecordSender batches;
     private final String id;
     private final boolean sampled;
     private final String method;
@@ -61,7 +61,7 @@ public final class MonitoredRequest {
 
     MonitoredRequest(
             RequestMonitor.Content content,
-            RecordBatchSender batches,
+            RequestRecordSender batches,
             String id,
             boolean sampled,
             String method,

@@ -44,7 +44,7 @@ public final class RequestMonitor implements AutoCloseable {
     private final Content content;
     private final double sampleRate;
     private final Predicate<String> skip;
-    private final RecordBatchSender batches;
+    private final RequestRecordSender batches;
     // SecureRandom can wait, so it only gives the start values.
     private final Random random;
     private final String idPrefix;
@@ -55,7 +55,7 @@ public final class RequestMonitor implements AutoCloseable {
                 Map.copyOf(options.labels), options.headers, options.secretHeaders, options.when, options.bodyBytesMax);
         sampleRate = options.sampleRate;
         skip = options.skip;
-        batches = new RecordBatchSender(
+        batches = new RequestRecordSender(
                 options.route, options.token, options.flush, options.timeout, options.bufferBytesMax, options.onError);
         SecureRandom seeds = new SecureRandom();
         random = new Random(seeds.nextLong());
@@ -128,7 +128,7 @@ public final class RequestMonitor implements AutoCloseable {
         private Duration flush = Duration.ofSeconds(1);
         private Duration timeout = Duration.ofSeconds(5);
         private long bufferBytesMax = 8 << 20;
-        private Consumer<Exception> onError = RecordBatchSender::log;
+        private Consumer<Exception> onError = RequestRecordSender::log;
 
         private Builder(URI route) {
             this.route = route;

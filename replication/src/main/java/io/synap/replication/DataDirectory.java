@@ -56,7 +56,7 @@ public final class DataDirectory {
     /**
      * Locks the directory for a process that uses its files, online or offline.
      *
-     * @throws StartRefusedException if it is in use, or the user may not write to it
+     * @throws UnusableDataDirectoryException if it is in use, or the user may not write to it
      */
     public static Closeable lock(Path directory, FileStore files) throws IOException {
         try {
@@ -69,11 +69,11 @@ public final class DataDirectory {
     /**
      * Rejects a directory that contains an incomplete copy.
      *
-     * @throws StartRefusedException if a backup or a restore into the directory was interrupted
+     * @throws UnusableDataDirectoryException if a backup or a restore into the directory was interrupted
      */
     public static void refuseUnfinished(Path directory, FileStore files) throws IOException {
         if (files.exists(directory.resolve(UNFINISHED))) {
-            throw StartRefusedException.unusable(
+            throw UnusableDataDirectoryException.unusable(
                     """
                     %s contains an incomplete copy: the backup or restore was interrupted.
                     Repeat it with the same folder, %s\
@@ -111,7 +111,7 @@ public final class DataDirectory {
             text = "no space is left for %s: %s.\nFree some space, %s"
                     .formatted(folder, free(directory, files), OTHERWISE);
         }
-        return text == null ? failure : StartRefusedException.unusable(text, failure);
+        return text == null ? failure : UnusableDataDirectoryException.unusable(text, failure);
     }
 
     /** The file, or the nearest existing folder above it, whose permissions are relevant. */

@@ -3,11 +3,11 @@ package io.synap.replication;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogFiles;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.WalFiles;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
@@ -65,7 +65,7 @@ public final class NodePersistence implements AutoCloseable {
         manifest.change(m -> m.withSegmentAtLeast(outcome.next()));
 
         if (!options.follows() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
-            HistoryFork.skipSequences(machine, log);
+            ReplicationHistoryFork.skipSequences(machine, log);
         }
         // A segment without operations after the snapshot is no reason for another snapshot.
         long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
@@ -80,7 +80,7 @@ public final class NodePersistence implements AutoCloseable {
      * Opens a data directory, or creates it, and loads its data into an empty state machine.
      *
      * @param random for history ids and salts; must not be predictable
-     * @throws StartRefusedException if the directory is in use or damaged; then nothing was changed, and the state
+     * @throws UnusableDataDirectoryException if the directory is in use or damaged; then nothing was changed, and the state
      * machine must not be used
      */
     public static NodePersistence open(
@@ -97,7 +97,7 @@ public final class NodePersistence implements AutoCloseable {
             FullSyncReceiver.install(files, directory);
             StartupRecovery.Outcome outcome =
                     new StartupRecovery(directory, files, machine, options, clock, random).run();
-            OperationLog log = LogFiles.open(
+            OperationLog log = WalFiles.open(
                     files,
                     directory,
                     options.log(),
@@ -158,13 +158,16 @@ public final class NodePersistence implements AutoCloseable {
      * @return the new history
      */
     public ReplicationHistory promote() throws IOException {
-        SequenceVector sequences = SequenceVector.of(machine::sequence);
+        ShardSequenceVector sequences = ShardSequenceVector.of(machine::sequence);
         // The log first: a start must never find a branch after the end of the log.
         log.awaitSynced(log.appended());
         ReplicationHistory started = manifest.change(present -> present.branched(
-                        HistoryId.random(random), sequences, ReplicationHistory.Cause.PROMOTION, clock.millis()))
+                        ReplicationHistoryId.random(random),
+                        sequences,
+                        ReplicationHistory.Cause.PROMOTION,
+                        clock.millis()))
                 .history();
-        HistoryFork.skipSequences(machine, log);
+        ReplicationHistoryFork.skipSequences(machine, log);
         return started;
     }
 

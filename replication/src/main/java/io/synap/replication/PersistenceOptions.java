@@ -1,6 +1,6 @@
 package io.synap.replication;
 
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 
 /**
@@ -10,18 +10,18 @@ import io.synap.replication.snapshot.SnapshotOptions;
  * @param follows whether the directory is a copy that continues with what another server sends. Such a copy never starts a
  *     history of its own: what a crash took from it, it receives again
  */
-public record PersistenceOptions(LogOptions log, SnapshotOptions snapshots, int loadThreads, boolean follows) {
+public record PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean follows) {
     public PersistenceOptions {
         if (loadThreads < 1) {
             throw new IllegalArgumentException("loadThreads must be positive");
         }
     }
 
-    public PersistenceOptions(LogOptions log, SnapshotOptions snapshots, int loadThreads) {
+    public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads) {
         this(log, snapshots, loadThreads, false);
     }
 
     public static PersistenceOptions defaults() {
-        return new PersistenceOptions(LogOptions.defaults(), SnapshotOptions.defaults(), 4);
+        return new PersistenceOptions(WalOptions.defaults(), SnapshotOptions.defaults(), 4);
     }
 }

@@ -1,8 +1,8 @@
 package io.synap.replication;
 
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogEnding;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalEndState;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.util.Optional;
 
@@ -19,13 +19,13 @@ public record RecoveryReport(
         Optional<SnapshotInfo> snapshot,
         long replayed,
         long replayedBytes,
-        LogEnding ending,
-        SequenceVector sequences,
+        WalEndState ending,
+        ShardSequenceVector sequences,
         ReplicationHistory history,
         long durationMillis) {
     /** A description in one line. */
     public String describe() {
-        if (ending instanceof LogEnding.Empty) {
+        if (ending instanceof WalEndState.Empty) {
             return "nothing to recover, the log is empty (%d ms)".formatted(durationMillis);
         }
         String base = snapshot.map(info -> "snapshot %d and ".formatted(info.number()))
@@ -36,16 +36,16 @@ public record RecoveryReport(
 
     private String describeEnding() {
         return switch (ending) {
-            case LogEnding.Empty ignored -> "the log is empty";
-            case LogEnding.Closed ignored -> "the log had been closed";
-            case LogEnding.Unclosed ignored -> "the log had not been closed, no record is torn";
-            case LogEnding.Torn torn ->
+            case WalEndState.Empty ignored -> "the log is empty";
+            case WalEndState.Closed ignored -> "the log had been closed";
+            case WalEndState.Unclosed ignored -> "the log had not been closed, no record is torn";
+            case WalEndState.Torn torn ->
                 "the end of the log was incomplete, and %d bytes were removed (%s)%s"
                         .formatted(
                                 torn.damage().bytesBehind(),
                                 torn.damage().describe(),
                                 torn.damage().readable() ? ", including valid records after that position" : "");
-            case LogEnding.Broken broken -> broken.damage().describe();
+            case WalEndState.Broken broken -> broken.damage().describe();
         };
     }
 }

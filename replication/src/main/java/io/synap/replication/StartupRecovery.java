@@ -4,16 +4,16 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogEnding;
-import io.synap.replication.log.LogFiles;
-import io.synap.replication.log.LogScanResult;
-import io.synap.replication.log.LogScanner;
-import io.synap.replication.segment.LiveSegment;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.log.WalEndState;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalScanResult;
+import io.synap.replication.log.WalScanner;
+import io.synap.replication.segment.LiveWalSegment;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -33,7 +33,7 @@ import java.util.random.RandomGenerator;
  */
 final class StartupRecovery {
     /** The result of the recovery, with which the server continues. */
-    record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveSegment> segments, long next) {}
+    record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveWalSegment> segments, long next) {}
 
     private final Path directory;
     private final FileStore files;
@@ -71,11 +71,11 @@ final class StartupRecovery {
         DataDirectory.refuseUnfinished(directory, files);
         StorageManifest manifest = readOrCreate();
         Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
-        SequenceVector base = snapshot.map(SnapshotInfo::sequences).orElse(SequenceVector.ZERO);
+        ShardSequenceVector base = snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
         if (snapshot.isPresent()) {
             load(snapshot.get());
         }
-        LogScanResult scan = replay(manifest, base);
+        WalScanResult scan = replay(manifest, base);
         refuseIfWrong(scan, base, manifest);
 
         StorageManifest continued = continueHistory(manifest, scan);
@@ -88,7 +88,7 @@ final class StartupRecovery {
                 scan.sequences(),
                 continued.history(),
                 clock.millis() - began);
-        List<LiveSegment> kept = LogFiles.starts(files, directory).stream()
+        List<LiveWalSegment> kept = WalFiles.starts(files, directory).stream()
                 .filter(segment -> segment.number() <= scan.end().segment())
                 .toList();
         return new Outcome(report, continued, kept, scan.end().segment() + 1);
@@ -104,14 +104,14 @@ final class StartupRecovery {
             throw damaged(e.describe(), "The effect of a repair is not known yet.");
         }
         for (String name : files.list(directory)) {
-            if (SegmentNames.isSegment(name) || SnapshotFiles.isSnapshot(name)) {
+            if (WalSegmentNames.isSegment(name) || SnapshotFiles.isSnapshot(name)) {
                 throw damaged(
                         directory + " contains " + name + ", but no " + ManifestFile.NAME,
                         "The effect of a repair is not known yet.");
             }
         }
         ReplicationHistory founded = new ReplicationHistory(
-                HistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
+                ReplicationHistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
         StorageManifest manifest = new StorageManifest(List.of(founded), List.of(), 0);
         ManifestFile.write(files, directory, manifest);
         return manifest;
@@ -134,30 +134,30 @@ final class StartupRecovery {
         }
     }
 
-    private LogScanResult replay(StorageManifest manifest, SequenceVector base) throws IOException {
-        List<Long> numbers = SegmentNames.list(files, directory);
+    private WalScanResult replay(StorageManifest manifest, ShardSequenceVector base) throws IOException {
+        List<Long> numbers = WalSegmentNames.list(files, directory);
         if (manifest.segmentAtLeast() > 0 && (numbers.isEmpty() || numbers.getLast() < manifest.segmentAtLeast())) {
-            Path missing = SegmentNames.path(directory, manifest.segmentAtLeast());
+            Path missing = WalSegmentNames.path(directory, manifest.segmentAtLeast());
             throw damaged(
                     missing + " is missing, the log's last segment or one before it",
                     "The operations in it would be lost.");
         }
-        long first = LogFiles.firstNeeded(LogFiles.starts(files, directory), base);
+        long first = WalFiles.firstNeeded(WalFiles.starts(files, directory), base);
         if (first < 0 && manifest.segmentAtLeast() > 0) {
             throw damaged(
                     "the log in " + directory + " starts after the end of the snapshots",
                     "The operations in between would be lost.");
         }
         // The manifest's segment can end with a torn mark, even if the snapshot contains all its operations.
-        LogScanResult scan = scan(numbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
-        boolean isDamaged = scan.ending() instanceof LogEnding.Broken || !base.isWithin(scan.sequences());
+        WalScanResult scan = scan(numbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
+        boolean isDamaged = scan.ending() instanceof WalEndState.Broken || !base.isWithin(scan.sequences());
         // Damage before the first needed segment loses nothing.
         boolean isHarmless = manifest.segmentAtLeast() < first && scan.end().segment() < first;
         return isDamaged && isHarmless ? scan(numbers, first) : scan;
     }
 
-    private LogScanResult scan(List<Long> numbers, long from) throws IOException {
-        return new LogScanner(files, directory, this::replayOne)
+    private WalScanResult scan(List<Long> numbers, long from) throws IOException {
+        return new WalScanner(files, directory, this::replayOne)
                 .scan(numbers.stream().filter(number -> number >= from).toList());
     }
 
@@ -173,11 +173,12 @@ final class StartupRecovery {
         replayed++;
     }
 
-    private void refuseIfWrong(LogScanResult scan, SequenceVector base, StorageManifest manifest) throws IOException {
-        if (scan.ending() instanceof LogEnding.Broken broken) {
+    private void refuseIfWrong(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest)
+            throws IOException {
+        if (scan.ending() instanceof WalEndState.Broken broken) {
             throw damaged(
                     broken.damage().describe() + ", in a part that was already durable",
-                    DataLossMessage.loss(scan.sequences().max(base), broken.damage()));
+                    RepairLossMessage.loss(scan.sequences().max(base), broken.damage()));
         }
         if (!base.isWithin(scan.sequences())) {
             throw damaged(
@@ -188,10 +189,10 @@ final class StartupRecovery {
         }
         if (scan.end().segment() < manifest.segmentAtLeast()) {
             throw damaged(
-                    SegmentNames.path(directory, manifest.segmentAtLeast()) + " was in use, but no longer exists",
+                    WalSegmentNames.path(directory, manifest.segmentAtLeast()) + " was in use, but no longer exists",
                     "The operations in it would be lost.");
         }
-        Optional<HistoryId> unknownHistory = manifest.unknownHistory(scan.histories());
+        Optional<ReplicationHistoryId> unknownHistory = manifest.unknownHistory(scan.histories());
         if (unknownHistory.isPresent()) {
             throw damaged(
                     "the log contains history " + unknownHistory.get() + ", which the manifest does not list",
@@ -199,13 +200,13 @@ final class StartupRecovery {
         }
     }
 
-    private static boolean mayHaveLost(LogEnding ending) {
+    private static boolean mayHaveLost(WalEndState ending) {
         return switch (ending) {
-            case LogEnding.Empty ignored -> false;
-            case LogEnding.Closed ignored -> false;
-            case LogEnding.Unclosed ignored -> true;
-            case LogEnding.Torn ignored -> true;
-            case LogEnding.Broken ignored -> true;
+            case WalEndState.Empty ignored -> false;
+            case WalEndState.Closed ignored -> false;
+            case WalEndState.Unclosed ignored -> true;
+            case WalEndState.Torn ignored -> true;
+            case WalEndState.Broken ignored -> true;
         };
     }
 
@@ -213,11 +214,11 @@ final class StartupRecovery {
      * Continues in a new history if operations may be missing or if this is a copy, unless the last start already
      * created one and did nothing else.
      */
-    private StorageManifest continueHistory(StorageManifest manifest, LogScanResult scan) {
+    private StorageManifest continueHistory(StorageManifest manifest, WalScanResult scan) {
         if (follows) {
             return manifest.original();
         }
-        SequenceVector sequences = scan.sequences();
+        ShardSequenceVector sequences = scan.sequences();
         ReplicationHistory.Cause cause = ReplicationHistory.Cause.RESTORE;
         if (!manifest.isCopy()) {
             ReplicationHistory present = manifest.history();
@@ -228,23 +229,23 @@ final class StartupRecovery {
             boolean nothingSeen = gated && !present.beginsAfterLossAt(sequences);
             cause = nothingSeen ? ReplicationHistory.Cause.HARD_STOP : ReplicationHistory.Cause.UNCLEAN_START;
         }
-        return manifest.branched(HistoryId.random(random), sequences, cause, clock.millis());
+        return manifest.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis());
     }
 
     /** From here on the directory is changed. After a crash at any point the next start has the same result. */
-    private void settle(LogScanResult scan, StorageManifest manifest) throws IOException {
-        LogFiles.cut(files, directory, scan.end());
-        LogFiles.makeDurable(files, directory, scan);
+    private void settle(WalScanResult scan, StorageManifest manifest) throws IOException {
+        WalFiles.cut(files, directory, scan.end());
+        WalFiles.makeDurable(files, directory, scan);
         ManifestFile.write(files, directory, manifest);
-        LogFiles.sweep(files, directory);
+        WalFiles.sweep(files, directory);
         SnapshotFiles.sweep(files, directory, manifest);
     }
 
-    private long bytesOf(LogScanResult scan) throws IOException {
-        return LogFiles.bytes(files, directory, scan.segments());
+    private long bytesOf(WalScanResult scan) throws IOException {
+        return WalFiles.bytes(files, directory, scan.segments());
     }
 
-    private StartRefusedException damaged(String what, String loss) {
-        return StartRefusedException.damaged(directory, what, loss);
+    private UnusableDataDirectoryException damaged(String what, String loss) {
+        return UnusableDataDirectoryException.damaged(directory, what, loss);
     }
 }

@@ -3,15 +3,15 @@ package io.synap.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class BackupTest {
     private final SimulatedFileStore files = new SimulatedFileStore();
 
     private BackupReport restore() throws IOException {
-        return Restore.restore(TARGET, RESTORED, files, Clock.systemUTC(), new Random(5));
+        return BackupRestorer.restore(TARGET, RESTORED, files, Clock.systemUTC(), new Random(5));
     }
 
     @Test
@@ -42,7 +42,7 @@ final class BackupTest {
             for (int i = 0; i < 100; i++) {
                 node.setBoth(i % 4, 9, "key" + i, new byte[200]);
             }
-            BackupReport report = Backup.create(node.persistence(), files, TARGET);
+            BackupReport report = BackupCreator.create(node.persistence(), files, TARGET);
             assertThat(report.sequences().total()).isEqualTo(200);
             node.set(1, "after the backup", new byte[5]);
             original = node.persistence().history();
@@ -62,7 +62,9 @@ final class BackupTest {
                 node.set(i % 4, "key" + i, new byte[200]);
             }
         }
-        assertThat(Backup.create(TestNode.DIRECTORY, files, TARGET).sequences().total())
+        assertThat(BackupCreator.create(TestNode.DIRECTORY, files, TARGET)
+                        .sequences()
+                        .total())
                 .isEqualTo(50);
         restore();
         try (TestNode node = new TestNode(RESTORED, files, TestNode.options(FsyncPolicy.OS), 2)) {
@@ -79,18 +81,18 @@ final class BackupTest {
             node.set(1, "a", new byte[200]);
             original = node.persistence().history();
             if (running) {
-                Backup.create(node.persistence(), files, TARGET);
+                BackupCreator.create(node.persistence(), files, TARGET);
             }
         }
         if (!running) {
-            Backup.create(TestNode.DIRECTORY, files, TARGET);
+            BackupCreator.create(TestNode.DIRECTORY, files, TARGET);
         }
-        Set<HistoryId> ids = new HashSet<>(Set.of(original.id(), HistoryId.NONE));
+        Set<ReplicationHistoryId> ids = new HashSet<>(Set.of(original.id(), ReplicationHistoryId.NONE));
         for (int seed = 2; seed < 4; seed++) {
             try (TestNode node = new TestNode(TARGET, files.copy(), TestNode.options(FsyncPolicy.OS), seed)) {
                 ReplicationHistory started = node.persistence().history();
                 assertThat(ids.add(started.id())).isTrue();
-                SequenceVector copied = node.persistence().recovery().sequences();
+                ShardSequenceVector copied = node.persistence().recovery().sequences();
                 assertThat(node.persistence().manifest().manifest().continues(original.id(), copied))
                         .isTrue();
             }
@@ -103,7 +105,7 @@ final class BackupTest {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             time.write(files, TestNode.DIRECTORY);
             node.set(1, "a", new byte[200]);
-            Backup.create(node.persistence(), files, TARGET);
+            BackupCreator.create(node.persistence(), files, TARGET);
         }
         restore();
         assertThat(PersistedClock.read(files, RESTORED)).isEqualTo(time);
@@ -115,7 +117,7 @@ final class BackupTest {
     void aDamagedBackupIsNotRestored() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
-            Backup.create(node.persistence(), files, TARGET);
+            BackupCreator.create(node.persistence(), files, TARGET);
         }
         files.flip(TARGET.resolve("snapshot-0000000000000001.snapshot"), 700);
         assertThatThrownBy(this::restore).hasMessageContaining("is damaged");
@@ -130,19 +132,21 @@ final class BackupTest {
         }
         Path log = TARGET.resolve("log-0000000000000001.segment");
         files.fillUpFor(log::equals);
-        assertThatThrownBy(() -> Backup.create(TestNode.DIRECTORY, files, TARGET))
+        assertThatThrownBy(() -> BackupCreator.create(TestNode.DIRECTORY, files, TARGET))
                 .hasMessageContaining("No space left");
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
         for (ThrowingCallable use : List.<ThrowingCallable>of(
                 () -> new TestNode(TARGET, files, TestNode.options(FsyncPolicy.OS), 2),
                 () -> doctor.examine(TARGET),
                 () -> doctor.repair(TARGET),
-                () -> Backup.create(TARGET, files, Path.of("/another")),
+                () -> BackupCreator.create(TARGET, files, Path.of("/another")),
                 this::restore)) {
-            assertThatThrownBy(use).isInstanceOf(StartRefusedException.class).hasMessageContaining("interrupted");
+            assertThatThrownBy(use)
+                    .isInstanceOf(UnusableDataDirectoryException.class)
+                    .hasMessageContaining("interrupted");
         }
         files.fillUpFor(path -> false);
-        Backup.create(TestNode.DIRECTORY, files, TARGET);
+        BackupCreator.create(TestNode.DIRECTORY, files, TARGET);
         assertThat(restore().sequences().total()).isEqualTo(1);
     }
 
@@ -152,11 +156,11 @@ final class BackupTest {
             node.awaitSynced(node.set(1, "a", new byte[200]));
             Path log = TestNode.DIRECTORY.resolve("log-0000000000000001.segment");
             files.flip(log, 1100 * 8);
-            assertThatThrownBy(() -> Backup.create(node.persistence(), files, TARGET))
+            assertThatThrownBy(() -> BackupCreator.create(node.persistence(), files, TARGET))
                     .hasMessageContaining("is damaged");
             assertThatThrownBy(this::restore).hasMessageContaining("interrupted");
             files.flip(log, 1100 * 8);
-            Backup.create(node.persistence(), files, TARGET);
+            BackupCreator.create(node.persistence(), files, TARGET);
         }
         assertThat(restore().sequences().total()).isEqualTo(1);
     }
@@ -165,8 +169,8 @@ final class BackupTest {
     void nothingIsOverwritten() throws IOException {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.set(1, "a", new byte[200]);
-            Backup.create(node.persistence(), files, TARGET);
-            assertThatThrownBy(() -> Backup.create(node.persistence(), files, TARGET))
+            BackupCreator.create(node.persistence(), files, TARGET);
+            assertThatThrownBy(() -> BackupCreator.create(node.persistence(), files, TARGET))
                     .hasMessageContaining("is not empty");
         }
     }

@@ -9,7 +9,7 @@ import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogEnding;
+import io.synap.replication.log.WalEndState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -95,9 +95,9 @@ final class DataCorruptionTest {
         String where = file + " bit " + bit;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, bit)) {
             if (!content(node).equals(expected)) {
-                assertThat(node.persistence().recovery().ending()).as(where).isInstanceOf(LogEnding.Torn.class);
+                assertThat(node.persistence().recovery().ending()).as(where).isInstanceOf(WalEndState.Torn.class);
             }
-        } catch (StartRefusedException e) {
+        } catch (UnusableDataDirectoryException e) {
             assertThat(e).as(where).hasMessageContaining("./synap doctor --data /data --repair");
             assertThat(doctor(files).examine(DIRECTORY).isDamaged()).as(where).isTrue();
             repairAndStart(files, where);
@@ -134,7 +134,7 @@ final class DataCorruptionTest {
                 if (!fallback) {
                     assertThatThrownBy(() -> new TestNode(damaged, FsyncPolicy.OS, 2))
                             .as(name)
-                            .isInstanceOf(StartRefusedException.class);
+                            .isInstanceOf(UnusableDataDirectoryException.class);
                 }
                 repairAndStart(damaged, name);
             }
@@ -147,7 +147,7 @@ final class DataCorruptionTest {
         without.delete(DIRECTORY.resolve(name));
         try (TestNode node = new TestNode(without, FsyncPolicy.OS, 2)) {
             return content(node).equals(undamaged(files));
-        } catch (StartRefusedException e) {
+        } catch (UnusableDataDirectoryException e) {
             return false;
         }
     }
@@ -162,7 +162,7 @@ final class DataCorruptionTest {
                 .getLast();
         files.flip(DIRECTORY.resolve(newest), 64 * 8 + 100);
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 2))
-                .isInstanceOf(StartRefusedException.class)
+                .isInstanceOf(UnusableDataDirectoryException.class)
                 .hasMessageContaining(newest);
         IntegrityReport examination = doctor(files).repair(DIRECTORY);
         assertThat(examination.plan().lost()).isZero();
@@ -190,7 +190,7 @@ final class DataCorruptionTest {
             try (TestNode node = new TestNode(torn, FsyncPolicy.ALWAYS, 2)) {
                 kept = node.persistence().recovery().sequences().total();
                 assertThat(kept).isBetween(40L, 60L);
-            } catch (StartRefusedException e) {
+            } catch (UnusableDataDirectoryException e) {
                 // The removed part contains a record that a later mark shows to have been synced.
                 continue;
             }
@@ -212,7 +212,7 @@ final class DataCorruptionTest {
         node.abandon();
         files.flip(segment, (acknowledged - 20) * 8);
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.ALWAYS, 2))
-                .isInstanceOf(StartRefusedException.class)
+                .isInstanceOf(UnusableDataDirectoryException.class)
                 .hasMessageContaining("already durable");
     }
 

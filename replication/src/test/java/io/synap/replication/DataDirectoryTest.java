@@ -35,7 +35,7 @@ final class DataDirectoryTest {
     void aRefusedSecondStartKeepsTheLockOfTheFirst() throws IOException {
         TestNode node = start(folder);
         Object file = Files.getAttribute(folder.resolve(NodePersistence.LOCK), "unix:ino");
-        assertThatThrownBy(() -> start(folder)).isInstanceOf(StartRefusedException.class);
+        assertThatThrownBy(() -> start(folder)).isInstanceOf(UnusableDataDirectoryException.class);
         // This is what other processes see. This process cannot test the lock, because that would be another start.
         assertThat(Files.readAllLines(Path.of("/proc/locks")))
                 .anyMatch(line -> line.contains("POSIX") && line.contains(":" + file + " "));
@@ -78,7 +78,7 @@ final class DataDirectoryTest {
             Files.delete(data.resolve(NodePersistence.LOCK));
             assertThatThrownBy(() -> start(link))
                     .isInstanceOfSatisfying(
-                            StartRefusedException.class,
+                            UnusableDataDirectoryException.class,
                             refused -> assertThat(refused.isDamage()).isFalse())
                     .hasMessageContaining(link + " is in use by another server");
             DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
@@ -143,7 +143,7 @@ final class DataDirectoryTest {
         setFormat(folder.resolve("log-0000000000000001.segment"), 2);
         assertThatThrownBy(() -> start(folder))
                 .isInstanceOfSatisfying(
-                        StartRefusedException.class,
+                        UnusableDataDirectoryException.class,
                         refused -> assertThat(refused.isDamage()).isFalse())
                 .hasMessageContaining("was written by a later version of Synap");
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));

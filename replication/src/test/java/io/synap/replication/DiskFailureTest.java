@@ -10,7 +10,7 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.LogCapacity;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.segment.WalSegmentNames;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -138,7 +138,7 @@ final class DiskFailureTest {
     void aStartOnAFullDiskNamesTheFolderWithoutSpace() {
         files.fillUpAfter(100);
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 1))
-                .isInstanceOf(StartRefusedException.class)
+                .isInstanceOf(UnusableDataDirectoryException.class)
                 .hasMessageContaining("no space is left for " + TestNode.DIRECTORY);
     }
 
@@ -240,12 +240,13 @@ final class DiskFailureTest {
                             .join();
                 }
             }
-            List<Long> kept = SegmentNames.list(files, TestNode.DIRECTORY);
+            List<Long> kept = WalSegmentNames.list(files, TestNode.DIRECTORY);
             assertThat(kept.getFirst()).isEqualTo(2);
             assertThat(kept.getLast() - kept.getFirst()).isEqualTo(kept.size() - 1);
             files.failDeletions(path -> false);
             node.persistence().snapshots().snapshotNow().join();
-            assertThat(SegmentNames.list(files, TestNode.DIRECTORY).getFirst()).isGreaterThan(2);
+            assertThat(WalSegmentNames.list(files, TestNode.DIRECTORY).getFirst())
+                    .isGreaterThan(2);
         }
     }
 
@@ -254,7 +255,7 @@ final class DiskFailureTest {
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             assertThat(node.persistence().directory()).isEqualTo(TestNode.DIRECTORY);
             assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 2))
-                    .isInstanceOf(StartRefusedException.class)
+                    .isInstanceOf(UnusableDataDirectoryException.class)
                     .hasMessageContaining("in use by another server");
         }
     }

@@ -7,9 +7,9 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
-import io.synap.protocol.state.ImageOverrunException;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileIoBuffer;
 import java.nio.charset.StandardCharsets;
@@ -98,7 +98,7 @@ public final class FakeStateMachine implements StateMachine {
             }
             switch (OperationCodec.decode(operation)) {
                 case KvOperation.Set set -> it.values.put(set.key().toString(), new Value(set.value(), sequence));
-                case SystemOperation.Skip ignored -> {}
+                case ShardControlOperation.Skip ignored -> {}
                 default -> throw new IllegalStateException("only sets are known here");
             }
             it.sequence = sequence;
@@ -166,7 +166,7 @@ public final class FakeStateMachine implements StateMachine {
                 return false;
             }
             if (failing) {
-                throw new ImageOverrunException("too much changed meanwhile");
+                throw new ShardImageOverrunException("too much changed meanwhile");
             }
             Map.Entry<String, Value> entry = entries.next();
             KvOperation.Set set =

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.IOException;
@@ -51,14 +51,15 @@ final class HistoryBranchingTest {
         node.awaitSynced(node.set(3, "a", new byte[1]));
         files.killProcess();
         node.abandon();
-        HistoryId started = HistoryId.NONE;
+        ReplicationHistoryId started = ReplicationHistoryId.NONE;
         for (int seed = 2; seed < 5; seed++) {
             files.failSyncs(path -> path.toString().endsWith("2.preparing"));
             long random = seed;
             assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.EVERYSEC, random))
                     .hasMessageContaining("simulated");
-            HistoryId present = ManifestFile.read(files, DIRECTORY).history().id();
-            assertThat(started).isIn(HistoryId.NONE, present);
+            ReplicationHistoryId present =
+                    ManifestFile.read(files, DIRECTORY).history().id();
+            assertThat(started).isIn(ReplicationHistoryId.NONE, present);
             started = present;
         }
         files.failSyncs(path -> false);

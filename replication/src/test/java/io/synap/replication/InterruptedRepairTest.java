@@ -3,12 +3,12 @@ package io.synap.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
-import io.synap.replication.backup.Backup;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -52,7 +52,7 @@ final class InterruptedRepairTest {
         SeededTestRunner.run(10, seed -> {
             try {
                 SimulatedFileStore files = used(new Random(seed));
-                Backup.create(DIRECTORY, files, backup);
+                BackupCreator.create(DIRECTORY, files, backup);
                 for (String name : files.list(DIRECTORY)) {
                     files.delete(DIRECTORY.resolve(name));
                 }
@@ -61,7 +61,7 @@ final class InterruptedRepairTest {
                     boolean whole = ManifestFile.exists(each, DIRECTORY)
                             && !each.exists(DIRECTORY.resolve(DataDirectory.UNFINISHED));
                     if (!whole) {
-                        Restore.restore(backup, DIRECTORY, each, Clock.systemUTC(), new Random(seed));
+                        BackupRestorer.restore(backup, DIRECTORY, each, Clock.systemUTC(), new Random(seed));
                     }
                 };
                 cutAtEveryStep(files, restore, "restore");
@@ -106,7 +106,7 @@ final class InterruptedRepairTest {
             return "a bit flipped in " + name;
         }
         for (String each : kind == 1 ? List.of(name) : names) {
-            if (kind == 1 || SegmentNames.isSegment(each)) {
+            if (kind == 1 || WalSegmentNames.isSegment(each)) {
                 files.delete(DIRECTORY.resolve(each));
             }
         }

@@ -7,10 +7,10 @@ import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogTrimmedException;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.log.WalTailer;
+import io.synap.replication.log.WalTrimmedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,7 +53,7 @@ final class LogFollowerTest {
         List<Seen> appended = new ArrayList<>();
         List<Seen> read = new ArrayList<>();
         try (TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(policy), 1)) {
-            OperationLogTailer follower = node.log().follow(SequenceVector.ZERO);
+            WalTailer follower = node.log().follow(ShardSequenceVector.ZERO);
             for (int i = 0; i < 3_000; i++) {
                 long position = append(node, random, i, appended);
                 if (random.nextInt(800) == 0) {
@@ -66,7 +66,7 @@ final class LogFollowerTest {
                     follower = drain(node, follower, random.nextInt(200), appended, read);
                 }
                 if (random.nextInt(200) == 0) {
-                    SequenceVector place = follower.position();
+                    ShardSequenceVector place = follower.position();
                     follower.close();
                     follower = reopen(node, place);
                     if (!follower.position().equals(place)) {
@@ -76,7 +76,7 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             // Segments are deleted after a snapshot has ended, so that can still overtake the follower.
-            for (OperationLogTailer before = null; !follower.equals(before); ) {
+            for (WalTailer before = null; !follower.equals(before); ) {
                 before = follower;
                 follower = drain(node, follower, Integer.MAX_VALUE, appended, read);
             }
@@ -100,38 +100,37 @@ final class LogFollowerTest {
         return node.set(shard, key, value);
     }
 
-    private static OperationLogTailer drain(
-            TestNode node, OperationLogTailer follower, int most, List<Seen> appended, List<Seen> read)
+    private static WalTailer drain(TestNode node, WalTailer follower, int most, List<Seen> appended, List<Seen> read)
             throws IOException {
         try {
             for (int i = 0; i < most && follower.next(node.log().readableEnd()); i++) {
                 read.add(seen(follower));
             }
             return follower;
-        } catch (LogTrimmedException overtaken) {
-            SequenceVector place = overtaken.oldest().max(follower.position());
+        } catch (WalTrimmedException overtaken) {
+            ShardSequenceVector place = overtaken.oldest().max(follower.position());
             follower.close();
             forget(appended, place, read);
             return node.log().follow(place);
         }
     }
 
-    private static Seen seen(OperationLogTailer follower) {
+    private static Seen seen(WalTailer follower) {
         KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(follower.operation());
         return new Seen(follower.shard(), follower.sequence(), set.key().toString());
     }
 
-    private static OperationLogTailer reopen(TestNode node, SequenceVector place) throws IOException {
+    private static WalTailer reopen(TestNode node, ShardSequenceVector place) throws IOException {
         try {
             return node.log().follow(place);
-        } catch (LogTrimmedException gone) {
+        } catch (WalTrimmedException gone) {
             assertThat(gone.oldest().isWithin(place)).isFalse();
             return node.log().follow(gone.oldest().max(place));
         }
     }
 
     /** Operations that were trimmed before they were read count as read. */
-    private static void forget(List<Seen> appended, SequenceVector place, List<Seen> read) {
+    private static void forget(List<Seen> appended, ShardSequenceVector place, List<Seen> read) {
         read.clear();
         appended.stream()
                 .filter(each -> each.sequence() <= place.get(each.shard()))
@@ -152,7 +151,7 @@ final class LogFollowerTest {
         Random random = new Random(7);
         List<Seen> appended = new ArrayList<>();
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
-            List<SequenceVector> places = new ArrayList<>();
+            List<ShardSequenceVector> places = new ArrayList<>();
             List<Integer> counts = new ArrayList<>();
             for (int i = 0; i < 1_500; i++) {
                 append(node, random, i, appended);
@@ -163,7 +162,7 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             for (int i = 0; i < places.size(); i++) {
-                try (OperationLogTailer follower = node.log().follow(places.get(i))) {
+                try (WalTailer follower = node.log().follow(places.get(i))) {
                     List<Seen> read = new ArrayList<>();
                     drain(node, follower, Integer.MAX_VALUE, appended, read);
                     assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended.subList(counts.get(i), appended.size())));
@@ -174,12 +173,12 @@ final class LogFollowerTest {
         }
     }
 
-    private static SequenceVector applied(TestNode node) {
-        long[] sequences = SequenceVector.ZERO.toArray();
+    private static ShardSequenceVector applied(TestNode node) {
+        long[] sequences = ShardSequenceVector.ZERO.toArray();
         for (int shard = 0; shard < SHARDS; shard++) {
             sequences[shard] = node.state().operations(shard);
         }
-        return SequenceVector.of(sequences);
+        return ShardSequenceVector.of(sequences);
     }
 
     @Test
@@ -189,15 +188,15 @@ final class LogFollowerTest {
                 node.set(1, "key" + i, new byte[200]);
             }
             // Opened but not read: the first segment is deleted meanwhile.
-            try (OperationLogTailer unread = node.log().follow(SequenceVector.ZERO)) {
+            try (WalTailer unread = node.log().follow(ShardSequenceVector.ZERO)) {
                 node.persistence().snapshots().snapshotNow().join();
                 node.persistence().snapshots().snapshotNow().join();
-                assertThatThrownBy(() -> node.log().follow(SequenceVector.ZERO))
+                assertThatThrownBy(() -> node.log().follow(ShardSequenceVector.ZERO))
                         .isInstanceOfSatisfying(
-                                LogTrimmedException.class,
+                                WalTrimmedException.class,
                                 gone -> assertThat(gone.oldest())
                                         .isEqualTo(node.log().oldest()));
-                assertThatThrownBy(() -> unread.next(node.log().readableEnd())).isInstanceOf(LogTrimmedException.class);
+                assertThatThrownBy(() -> unread.next(node.log().readableEnd())).isInstanceOf(WalTrimmedException.class);
             }
             assertThat(node.log().oldest().get(1)).isPositive();
         }
@@ -208,7 +207,7 @@ final class LogFollowerTest {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
-            try (OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
+            try (WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
                 assertThat(follower.next(node.log().readableEnd())).isTrue();
                 for (int i = 0; i < 300; i++) {
                     node.set(1, "key" + i, new byte[200]);
@@ -221,7 +220,7 @@ final class LogFollowerTest {
                                 read.add(seen(follower));
                             }
                         })
-                        .isInstanceOf(LogTrimmedException.class);
+                        .isInstanceOf(WalTrimmedException.class);
                 assertThat(read).hasSizeGreaterThan(5).startsWith(new Seen(1, 2, "key0"));
                 assertThat(follower.position().get(1)).isEqualTo(read.size() + 1L);
             }
@@ -231,7 +230,7 @@ final class LogFollowerTest {
     @Test
     void followersAreNotifiedOfNewOperations() throws Exception {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
-                OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
+                WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
             Semaphore told = new Semaphore(0);
             Runnable action = told::release;
             node.log().onReadable(action);
@@ -256,7 +255,7 @@ final class LogFollowerTest {
             byte[] content = Files.readAllBytes(first);
             content[content.length / 2] ^= 1;
             Files.write(first, content);
-            try (OperationLogTailer follower = node.log().follow(SequenceVector.ZERO)) {
+            try (WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
                 assertThatThrownBy(() -> {
                             while (follower.next(node.log().readableEnd())) {
                                 assertThat(follower.shard()).isEqualTo(1);

@@ -3,8 +3,8 @@ package io.synap.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
-import io.synap.replication.backup.Backup;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
@@ -100,7 +100,7 @@ final class PowerCutTest {
                     // The power cut affected the node's threads after the start had returned.
                     node.abandon();
                     files.restorePower(new Random(random.nextLong()));
-                } catch (StartRefusedException e) {
+                } catch (UnusableDataDirectoryException e) {
                     throw e;
                 } catch (IOException e) {
                     files.restorePower(new Random(random.nextLong()));
@@ -125,11 +125,11 @@ final class PowerCutTest {
                                 .as(examination.describe())
                                 .isFalse();
                     });
-                case 1 -> copy(target, () -> Backup.create(directory, files, target));
+                case 1 -> copy(target, () -> BackupCreator.create(directory, files, target));
                 case 2 -> {
                     Path backup = Path.of("/backup" + copies);
-                    copy(backup, () -> Backup.create(directory, files, backup));
-                    copy(target, () -> Restore.restore(backup, target, files, Clock.systemUTC(), random));
+                    copy(backup, () -> BackupCreator.create(directory, files, backup));
+                    copy(target, () -> BackupRestorer.restore(backup, target, files, Clock.systemUTC(), random));
                 }
                 default -> {}
             }

@@ -5,9 +5,9 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ public final class TestNode implements AutoCloseable {
 
     private final FakeStateMachine state = new FakeStateMachine();
     private final NodePersistence persistence;
-    private final RecordBuilder builder = new RecordBuilder();
+    private final WalRecordBuilder builder = new WalRecordBuilder();
     private final FileIoBuffer buffer;
     private long time = 1_000_000;
 
@@ -46,7 +46,7 @@ public final class TestNode implements AutoCloseable {
     }
 
     public static PersistenceOptions options(FsyncPolicy policy, SnapshotOptions snapshots) {
-        return new PersistenceOptions(new LogOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3), snapshots, 2);
+        return new PersistenceOptions(new WalOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3), snapshots, 2);
     }
 
     public FakeStateMachine state() {

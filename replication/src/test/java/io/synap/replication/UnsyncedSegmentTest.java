@@ -4,12 +4,12 @@ import static io.synap.replication.AwaitConditions.awaitTrue;
 import static io.synap.replication.TestNode.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.segment.WalSegmentNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -65,7 +65,7 @@ final class UnsyncedSegmentTest {
         snapshot(node);
         files.killProcess();
         node.abandon();
-        files.flip(SegmentNames.path(DIRECTORY, 1), 8 * withinTheValue);
+        files.flip(WalSegmentNames.path(DIRECTORY, 1), 8 * withinTheValue);
 
         try (TestNode after = stepped(files)) {
             assertThat(after.state().operations(3)).isOne();
@@ -80,7 +80,7 @@ final class UnsyncedSegmentTest {
             node.awaitSynced(node.set(3, "a", new byte[1]));
             node.log().requestSegment();
             awaitTrue(() -> node.log().storedEnd().segment() == 2);
-            Backup.create(node.persistence(), files, backup);
+            BackupCreator.create(node.persistence(), files, backup);
         }
         try (TestNode copy = new TestNode(backup, files, TestNode.options(FsyncPolicy.OS), 2)) {
             assertThat(copy.state().operations(3)).isOne();

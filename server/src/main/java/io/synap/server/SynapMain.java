@@ -1,7 +1,7 @@
 package io.synap.server;
 
 import io.synap.server.cli.FastServerLauncher;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 
 /** The entry of the server program. */
 public final class SynapMain {
@@ -9,6 +9,6 @@ public final class SynapMain {
 
     public static void main(String[] arguments) {
         FastServerLauncher.haltOnUncaughtError();
-        System.exit(FastServerLauncher.run(arguments).orElseGet(() -> SynapCommand.run(arguments)));
+        System.exit(FastServerLauncher.run(arguments).orElseGet(() -> RootCliCommand.run(arguments)));
     }
 }

@@ -5,10 +5,10 @@ import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,8 +47,8 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
     private static final int DELAY_MICROS_MAX = 1_500;
     private static final int LONG_DELAY_MICROS_MAX = 30_000;
     private static final int LONG_DELAYS = 50;
-    private static final LogOptions LOG_OPTIONS =
-            new LogOptions(FsyncPolicy.OS, 4 << 20, 64 << 10, 16, 64L << 20, 64L << 20, 1_000);
+    private static final WalOptions LOG_OPTIONS =
+            new WalOptions(FsyncPolicy.OS, 4 << 20, 64 << 10, 16, 64L << 20, 64L << 20, 1_000);
 
     static {
         if (EVERYWHERE) {
@@ -157,7 +157,8 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             }
-            log = new ReplicatedLog(persistence.log(), LOG_OPTIONS, SequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
+            log = new ReplicatedLog(
+                    persistence.log(), LOG_OPTIONS, ShardSequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
             majority = lead(log, Integer.MAX_VALUE, entry -> {});
         }
 
@@ -188,7 +189,7 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
         public boolean knowsAll() {
             long[] executed = new long[HashSlots.SHARDS];
             Arrays.setAll(executed, engine::sequence);
-            return SequenceVector.of(executed).isWithin(log.sequences());
+            return ShardSequenceVector.of(executed).isWithin(log.sequences());
         }
 
         /** Ends it; the node must not be used any more, but its engine is still open. */

@@ -1,13 +1,13 @@
 package io.synap.engine;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionPrefix;
 import java.lang.foreign.Arena;
 
 /**
@@ -22,7 +22,7 @@ public final class SessionSpeedMain {
     /** The number of in-flight requests. */
     private static final int IN_FLIGHT = 64;
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final Shard shard = engine.shard(0);
     private final OperationOutcome outcome = new OperationOutcome();
     private final int keys;
@@ -59,7 +59,7 @@ public final class SessionSpeedMain {
         long before = heap();
         long accounted = shard.sessions().usedBytes();
         for (int i = 1; i <= 5_000; i++) {
-            set(i, new SessionId(1, i), ++number);
+            set(i, new IdempotencySessionId(1, i), ++number);
         }
         System.out.printf(
                 "5000 more sessions: %d B of heap each, %d B accounted, %d in all%n",
@@ -84,7 +84,7 @@ public final class SessionSpeedMain {
         for (int i = 0; i < OPERATIONS; i++) {
             RawMemory.putLong(key, (i * 0x9e3779b9L) % keys);
             if (inSession) {
-                set(i, new SessionId(0, 1 + i % sessions), ++number);
+                set(i, new IdempotencySessionId(0, 1 + i % sessions), ++number);
             } else {
                 apply(plain);
             }
@@ -92,17 +92,17 @@ public final class SessionSpeedMain {
         return System.nanoTime() - begin;
     }
 
-    private void set(int value, SessionId session, long at) {
+    private void set(int value, IdempotencySessionId session, long at) {
         RawMemory.putLong(key + KEY_BYTES, value);
         long answeredBelow = Math.max(1, at - (long) IN_FLIGHT * sessions);
-        SessionPrefix.copy(plain, stamped, session.high(), session.low(), at, answeredBelow, 0);
+        IdempotencyHeader.copy(plain, stamped, session.high(), session.low(), at, answeredBelow, 0);
         apply(stamped);
     }
 
     private void apply(long operation) {
         shard.lock();
         try {
-            shard.apply(operation, 1_000_000, outcome, ValueSink.NONE);
+            shard.apply(operation, 1_000_000, outcome, OperationResultSink.NONE);
         } finally {
             shard.unlock();
         }

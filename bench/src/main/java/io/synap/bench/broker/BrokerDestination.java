@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /** A queue or a stream on a running server. Thread-safe. */
-public record BrokerDestination(BrokerClient client, int port, String name) {
+public record BrokerDestination(BrokerBenchClient client, int port, String name) {
     public static final int FILL_BATCH = 512;
 
     private static final int FILL_CONNECTIONS = 4;

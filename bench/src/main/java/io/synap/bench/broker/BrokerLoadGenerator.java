@@ -44,8 +44,8 @@ public final class BrokerLoadGenerator {
     public record Outcome(OperationCost cost, Histogram confirmNanos, long published, long taken) {}
 
     private final Plan plan;
-    private final ConnectionOpener<BrokerPublisher> publishing;
-    private final ConnectionOpener<BrokerConsumer> taking;
+    private final BenchConnectionFactory<BenchPublisher> publishing;
+    private final BenchConnectionFactory<BenchConsumer> taking;
     private final ServerCpuClock cpu;
 
     // Shared with the workers.
@@ -57,8 +57,8 @@ public final class BrokerLoadGenerator {
 
     public BrokerLoadGenerator(
             Plan plan,
-            ConnectionOpener<BrokerPublisher> publishing,
-            ConnectionOpener<BrokerConsumer> taking,
+            BenchConnectionFactory<BenchPublisher> publishing,
+            BenchConnectionFactory<BenchConsumer> taking,
             ServerCpuClock cpu) {
         this.plan = plan;
         this.publishing = publishing;
@@ -110,7 +110,7 @@ public final class BrokerLoadGenerator {
         return new Outcome(cost, confirms, published.get(), taken.get());
     }
 
-    private Histogram publish(BrokerPublisher publisher) throws IOException, InterruptedException {
+    private Histogram publish(BenchPublisher publisher) throws IOException, InterruptedException {
         Histogram confirms = new Histogram(LATENCY_NANOS_MAX, 3);
         boolean bounded = plan.takers() > 0;
         while (mayPublish) {
@@ -128,7 +128,7 @@ public final class BrokerLoadGenerator {
         return confirms;
     }
 
-    private void take(BrokerConsumer taker) throws IOException, InterruptedException {
+    private void take(BenchConsumer taker) throws IOException, InterruptedException {
         while (mayTake) {
             taken.addAndGet(taker.take());
         }

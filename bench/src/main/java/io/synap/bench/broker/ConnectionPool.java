@@ -16,8 +16,8 @@ public final class ConnectionPool implements AutoCloseable {
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private final int batch;
-    final List<BrokerPublisher> publishers = new ArrayList<>();
-    final List<BrokerConsumer> takers = new ArrayList<>();
+    final List<BenchPublisher> publishers = new ArrayList<>();
+    final List<BenchConsumer> takers = new ArrayList<>();
     private final LoadThreads threads;
 
     private ConnectionPool(int size, int batch) {
@@ -29,8 +29,8 @@ public final class ConnectionPool implements AutoCloseable {
             int publishers,
             int takers,
             int batch,
-            ConnectionOpener<BrokerPublisher> publishing,
-            ConnectionOpener<BrokerConsumer> taking)
+            BenchConnectionFactory<BenchPublisher> publishing,
+            BenchConnectionFactory<BenchConsumer> taking)
             throws IOException, InterruptedException {
         ConnectionPool connectionPool = new ConnectionPool(Math.max(publishers, takers), batch);
         try {
@@ -51,7 +51,7 @@ public final class ConnectionPool implements AutoCloseable {
     public long publish(long count) throws IOException, InterruptedException {
         List<Callable<Long>> shares = new ArrayList<>();
         for (int i = 0; i < publishers.size(); i++) {
-            BrokerPublisher publisher = publishers.get(i);
+            BenchPublisher publisher = publishers.get(i);
             long share = share(count, i, publishers.size());
             shares.add(() -> {
                 for (long left = share; left > 0; left -= batch) {
@@ -73,14 +73,14 @@ public final class ConnectionPool implements AutoCloseable {
         }
         List<Callable<Long>> shares = new ArrayList<>();
         for (int i = 0; i < takers.size(); i++) {
-            BrokerConsumer taker = takers.get(i);
+            BenchConsumer taker = takers.get(i);
             long share = share(count, i, takers.size());
             shares.add(() -> takeShare(taker, share));
         }
         return timed(shares);
     }
 
-    private long takeShare(BrokerConsumer taker, long share) throws IOException, InterruptedException {
+    private long takeShare(BenchConsumer taker, long share) throws IOException, InterruptedException {
         long lastSeen = System.nanoTime();
         for (long left = share; left > 0; ) {
             int taken = taker.take();
@@ -106,10 +106,10 @@ public final class ConnectionPool implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (BrokerPublisher publisher : publishers) {
+        for (BenchPublisher publisher : publishers) {
             publisher.close();
         }
-        for (BrokerConsumer taker : takers) {
+        for (BenchConsumer taker : takers) {
             taker.close();
         }
         threads.close();

@@ -1,7 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.BufferedConnection;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
  * Sends sequential gRPC calls to etcd, with a minimal HTTP/2 (RFC 9113) client. A library for gRPC would take its CPU
  * time from etcd's cores, while Synap is measured with a plain socket. Confined to one thread.
  */
-final class EtcdConnection extends KvConnection {
-    private static final byte[] PREFACE = RespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+final class EtcdConnection extends KvBenchConnection {
+    private static final byte[] PREFACE = BenchRespClient.ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     private static final byte[] PUT = headers("Put");
     private static final byte[] RANGE = headers("Range");
 
@@ -137,8 +137,8 @@ final class EtcdConnection extends KvConnection {
         ByteArrayOutputStream block = new ByteArrayOutputStream();
         for (String[] field : fields) {
             block.write(0);
-            sized(block, RespClient.ascii(field[0]));
-            sized(block, RespClient.ascii(field[1]));
+            sized(block, BenchRespClient.ascii(field[0]));
+            sized(block, BenchRespClient.ascii(field[1]));
         }
         return block.toByteArray();
     }

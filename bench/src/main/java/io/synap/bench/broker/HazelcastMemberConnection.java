@@ -1,8 +1,8 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.LoopbackSockets;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,7 +54,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
 
     /** Logs in, and returns the port of each partition's owner; 0 for a partition that has none yet. */
     int[] authenticate(UUID client) throws IOException {
-        link.out().put(RespClient.ascii("CP2"));
+        link.out().put(BenchRespClient.ascii("CP2"));
         // A UUID that is not null, version 1 of serialization, routing to all members, no routing to CP leaders.
         begin(AUTHENTICATE, 0, NO_PARTITION, UUID_BYTES + 3)
                 .put((byte) 0)
@@ -110,7 +110,7 @@ final class HazelcastMemberConnection implements AutoCloseable {
     }
 
     private void text(String text) {
-        frame(text.length(), 0).put(RespClient.ascii(text));
+        frame(text.length(), 0).put(BenchRespClient.ascii(text));
     }
 
     void send() throws IOException {

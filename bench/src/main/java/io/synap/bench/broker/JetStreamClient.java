@@ -26,7 +26,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** NATS JetStream with file storage, through its official Java client. A stream's subject is its name. Thread-safe, no state. */
-public enum JetStreamClient implements BrokerClient {
+public enum JetStreamClient implements BrokerBenchClient {
     /** A work-queue stream with one durable pull consumer that all receivers share. Each message is acknowledged. */
     QUEUE,
     /** An event stream. Each reader is a pull consumer without acks. */
@@ -72,12 +72,12 @@ public enum JetStreamClient implements BrokerClient {
     }
 
     @Override
-    public BrokerPublisher publisher(int port, String name) throws IOException, InterruptedException {
+    public BenchPublisher publisher(int port, String name) throws IOException, InterruptedException {
         Connection connection = connect(port);
         JetStream jetStream = connection.jetStream();
         byte[] payload = BenchmarkPayload.copy();
         List<CompletableFuture<PublishAck>> outstanding = new ArrayList<>();
-        return BrokerPublisher.over(() -> close(connection), count -> {
+        return BenchPublisher.over(() -> close(connection), count -> {
             for (int i = 0; i < count; i++) {
                 outstanding.add(jetStream.publishAsync(name, payload));
             }
@@ -93,10 +93,10 @@ public enum JetStreamClient implements BrokerClient {
     }
     /** A batch is one fetch. */
     @Override
-    public BrokerConsumer taker(int port, String name, int batch) throws IOException, InterruptedException {
+    public BenchConsumer taker(int port, String name, int batch) throws IOException, InterruptedException {
         Connection connection = connect(port);
         AtomicReference<JetStreamSubscription> subscription = new AtomicReference<>(subscribe(connection, name));
-        return BrokerConsumer.over(() -> close(connection), () -> {
+        return BenchConsumer.over(() -> close(connection), () -> {
             List<Message> messages = subscription.get().fetch(batch, WAIT);
             for (Message message : messages) {
                 BenchmarkPayload.require(message.getData());

@@ -1,7 +1,7 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.BufferedConnection;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class KafkaConnection implements Closeable {
 
     KafkaConnection(int port, String topic) throws IOException {
         this.link = new BufferedConnection(port);
-        this.topic = RespClient.ascii(topic);
+        this.topic = BenchRespClient.ascii(topic);
     }
 
     /** Creates the topic with one partition and one replica, and waits until the broker leads it. */

@@ -1,24 +1,24 @@
 package io.synap.bench.broker;
 
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.BufferedConnection;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /** The text protocol of memcached: pipelines of {@code set}, and one {@code get} for many keys. Confined to one thread. */
-final class MemcachedConnection extends KvConnection {
+final class MemcachedConnection extends KvBenchConnection {
     private static final String ITEMS = "STAT curr_items ";
-    private static final byte[] SET = RespClient.ascii("set ");
-    private static final byte[] SET_END = RespClient.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
-    private static final byte[] STORED = RespClient.ascii("STORED\r\n");
-    private static final byte[] GET = RespClient.ascii("get");
-    private static final byte[] VALUE = RespClient.ascii("VALUE ");
-    private static final byte[] VALUE_END = RespClient.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
-    private static final byte[] END = RespClient.ascii("END\r\n");
-    private static final byte[] LINE_END = RespClient.ascii("\r\n");
+    private static final byte[] SET = BenchRespClient.ascii("set ");
+    private static final byte[] SET_END = BenchRespClient.ascii(" 0 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] STORED = BenchRespClient.ascii("STORED\r\n");
+    private static final byte[] GET = BenchRespClient.ascii("get");
+    private static final byte[] VALUE = BenchRespClient.ascii("VALUE ");
+    private static final byte[] VALUE_END = BenchRespClient.ascii(" 0 " + LoadRequestEncoder.VALUE_BYTES + "\r\n");
+    private static final byte[] END = BenchRespClient.ascii("END\r\n");
+    private static final byte[] LINE_END = BenchRespClient.ascii("\r\n");
 
     private final BufferedConnection link;
 
@@ -58,7 +58,7 @@ final class MemcachedConnection extends KvConnection {
 
     @Override
     public long size() throws IOException {
-        link.out().put(RespClient.ascii("stats\r\n"));
+        link.out().put(BenchRespClient.ascii("stats\r\n"));
         link.send();
         long items = -1;
         for (String line = link.line(); line.startsWith("STAT "); line = link.line()) {

@@ -32,11 +32,11 @@ public final class PipelinedCallLoad {
     public record Plan(boolean writes, int keys, int window) {}
 
     private final Plan plan;
-    private final KvClientDriver driver;
+    private final ClientBenchDriver driver;
     private final Semaphore room;
     private final AtomicReference<Optional<String>> wrong = new AtomicReference<>(Optional.empty());
 
-    public PipelinedCallLoad(Plan plan, KvClientDriver driver) {
+    public PipelinedCallLoad(Plan plan, ClientBenchDriver driver) {
         this.plan = plan;
         this.driver = driver;
         this.room = new Semaphore(plan.window());
@@ -71,10 +71,10 @@ public final class PipelinedCallLoad {
         for (int i = 0; i < calls; i++) {
             String key = "key:" + i % plan.keys();
             long began = System.nanoTime();
-            CompletionStage<String> stage = driver.get(key);
+            CompletionStage<String> env = driver.get(key);
             driver.flush();
             try {
-                var _ = stage.toCompletableFuture().get(ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                var _ = env.toCompletableFuture().get(ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException failed) {
                 throw new MeasurementException("a call failed: " + failed);
             }
@@ -93,8 +93,8 @@ public final class PipelinedCallLoad {
     private void call(int index) {
         String key = "key:" + index;
         String value = value(index);
-        CompletionStage<?> stage = plan.writes() ? driver.set(key, value) : driver.get(key);
-        var _ = stage.whenComplete((answer, failure) -> {
+        CompletionStage<?> env = plan.writes() ? driver.set(key, value) : driver.get(key);
+        var _ = env.whenComplete((answer, failure) -> {
             if (failure != null) {
                 wrong.set(Optional.of("a call failed: " + failure));
             } else if (!plan.writes() && !value.equals(answer)) {

@@ -1,5 +1,5 @@
 /**
- * Benchmarks of client libraries on the same server. Reading order: {@code KvClientDriver}, {@code PipelinedCallLoad}.
+ * Benchmarks of client libraries on the same server. Reading order: {@code ClientBenchDriver}, {@code PipelinedCallLoad}.
  */
 @NullMarked
 package io.synap.bench.client;

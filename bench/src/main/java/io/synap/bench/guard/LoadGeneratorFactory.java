@@ -1,21 +1,21 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.broker.BrokerClient;
-import io.synap.bench.broker.BrokerConsumer;
+import io.synap.bench.broker.BenchConsumer;
+import io.synap.bench.broker.BenchPublisher;
+import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.BrokerDestination;
-import io.synap.bench.broker.BrokerPublisher;
 import io.synap.bench.broker.ConnectionPool;
-import io.synap.bench.broker.RespStreamClient;
-import io.synap.bench.client.KvClientDriver;
+import io.synap.bench.broker.RespStreamBenchClient;
+import io.synap.bench.client.ClientBenchDriver;
 import io.synap.bench.client.PipelinedCallLoad;
-import io.synap.bench.client.SynapDriver;
+import io.synap.bench.client.SynapBenchDriver;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.PipelinedConnection;
-import io.synap.bench.load.RespClient;
-import io.synap.bench.pubsub.LockstepPublisher;
-import io.synap.bench.pubsub.PubSubDialect;
+import io.synap.bench.load.PipelinedLoadConnection;
+import io.synap.bench.pubsub.LockstepPubSubLoad;
+import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class LoadGeneratorFactory {
     static FixedWorkLoadGenerator.Opener keys(int setPercent) {
         return server -> {
             ClosedLoopGenerator.load(server.port(), 0, KEYS, 1);
-            PipelinedConnection link = new PipelinedConnection(server.port(), LoadProtocol.KEYS);
+            PipelinedLoadConnection link = new PipelinedLoadConnection(server.port(), LoadProtocol.KEYS);
             SplittableRandom random = new SplittableRandom(0);
             FixedWorkLoadGenerator.Slice slice = () -> {
                 for (int batch = 0; batch < KEY_BATCHES; batch++) {
@@ -66,15 +66,15 @@ final class LoadGeneratorFactory {
     }
 
     /** An operation is a message that is published, received and acknowledged. */
-    static FixedWorkLoadGenerator.Opener queue(BrokerClient client) {
+    static FixedWorkLoadGenerator.Opener queue(BrokerBenchClient client) {
         return server -> messages(client, server.port(), NAME + "-queue");
     }
 
     /** An operation is an event that is appended, read and trimmed. */
     static FixedWorkLoadGenerator stream(BenchServer server) throws IOException, InterruptedException {
         String room = NAME + "-room";
-        FixedWorkLoadGenerator events = messages(new RespStreamClient(), server.port(), room);
-        RespClient control = server.connect();
+        FixedWorkLoadGenerator events = messages(new RespStreamBenchClient(), server.port(), room);
+        BenchRespClient control = server.connect();
         FixedWorkLoadGenerator.Slice slice = () -> {
             long count = events.slice().run();
             var _ = control.number("XTRIM", room, "MAXLEN", "0");
@@ -83,11 +83,11 @@ final class LoadGeneratorFactory {
         return FixedWorkLoadGenerator.of(slice, events, control);
     }
 
-    private static FixedWorkLoadGenerator messages(BrokerClient client, int port, String name)
+    private static FixedWorkLoadGenerator messages(BrokerBenchClient client, int port, String name)
             throws IOException, InterruptedException {
         client.create(port, name);
-        BrokerPublisher publisher = client.publisher(port, name);
-        BrokerConsumer taker = client.taker(port, name, BATCH);
+        BenchPublisher publisher = client.publisher(port, name);
+        BenchConsumer taker = client.taker(port, name, BATCH);
         FixedWorkLoadGenerator.Slice slice = () -> {
             long deadline = System.nanoTime() + TAKE_TIMEOUT.toNanos();
             for (int i = 0; i < MESSAGE_BATCHES; i++) {
@@ -104,9 +104,9 @@ final class LoadGeneratorFactory {
     }
 
     /** An operation is a delivery. */
-    static FixedWorkLoadGenerator.Opener fanout(PubSubDialect dialect) {
+    static FixedWorkLoadGenerator.Opener fanout(PubSubBenchProtocol dialect) {
         return server -> {
-            LockstepPublisher fanout = new LockstepPublisher(dialect, server.port(), SUBSCRIBERS, BATCH);
+            LockstepPubSubLoad fanout = new LockstepPubSubLoad(dialect, server.port(), SUBSCRIBERS, BATCH);
             return FixedWorkLoadGenerator.of(() -> fanout.publish(MESSAGE_BATCHES), fanout::close);
         };
     }
@@ -115,17 +115,17 @@ final class LoadGeneratorFactory {
         String path = "/api/v1/kv/" + NAME;
         byte[] put = LoadRequestEncoder.httpRequest(
                 "PUT", path, "application/json", "{\"value\":\"" + "v".repeat(BATCH) + "\"}");
-        byte[] get = RespClient.ascii("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
-        List<PipelinedConnection> links = new ArrayList<>();
+        byte[] get = BenchRespClient.ascii("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        List<PipelinedLoadConnection> links = new ArrayList<>();
         for (int i = 0; i < HTTP_CONNECTIONS; i++) {
-            links.add(new PipelinedConnection(server.httpPort(), LoadProtocol.HTTP));
+            links.add(new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP));
         }
         FixedWorkLoadGenerator.Slice slice = () -> {
             for (int round = 0; round < HTTP_ROUNDS; round++) {
-                for (PipelinedConnection link : links) {
+                for (PipelinedLoadConnection link : links) {
                     link.send(round % HTTP_ROUNDS_PER_PUT == 0 ? put : get);
                 }
-                for (PipelinedConnection link : links) {
+                for (PipelinedLoadConnection link : links) {
                     link.flush();
                 }
             }
@@ -136,7 +136,7 @@ final class LoadGeneratorFactory {
 
     /** SET and GET with the Java client. */
     static FixedWorkLoadGenerator webSocket(BenchServer server) {
-        KvClientDriver driver = new SynapDriver(server.httpPort());
+        ClientBenchDriver driver = new SynapBenchDriver(server.httpPort());
         int calls = CALL_BATCHES * BATCH / 2;
         PipelinedCallLoad sets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(true, calls, BATCH), driver);
         PipelinedCallLoad gets = new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, calls, BATCH), driver);
@@ -149,7 +149,7 @@ final class LoadGeneratorFactory {
     }
 
     /** Several clients set keys, and each waits for every answer. */
-    static FixedWorkLoadGenerator.Opener writes(BrokerClient client) {
+    static FixedWorkLoadGenerator.Opener writes(BrokerBenchClient client) {
         return server -> {
             ConnectionPool connectionPool = new BrokerDestination(client, server.port(), NAME).connect(WRITERS, 0, 1);
             FixedWorkLoadGenerator.Slice slice = () -> {

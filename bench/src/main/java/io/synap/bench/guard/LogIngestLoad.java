@@ -2,7 +2,7 @@ package io.synap.bench.guard;
 
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.PipelinedConnection;
+import io.synap.bench.load.PipelinedLoadConnection;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -28,13 +28,13 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
 
     private final BenchServer server;
     private final String counter;
-    private final PipelinedConnection link;
+    private final PipelinedLoadConnection link;
     private final byte[] request =
             LoadRequestEncoder.httpRequest("POST", "/api/v1/projects/guard/logs", "text/plain", lines());
     private final SplittableRandom pauses = new SplittableRandom(0);
     private long sent;
 
-    private LogIngestLoad(BenchServer server, String counter, PipelinedConnection link) {
+    private LogIngestLoad(BenchServer server, String counter, PipelinedLoadConnection link) {
         this.server = server;
         this.counter = counter;
         this.link = link;
@@ -43,7 +43,7 @@ final class LogIngestLoad implements FixedWorkLoadGenerator.Slice {
     /** A load whose lines are done when this metric has counted them. */
     static FixedWorkLoadGenerator.Opener until(String counter) {
         return server -> {
-            PipelinedConnection link = new PipelinedConnection(server.httpPort(), LoadProtocol.HTTP);
+            PipelinedLoadConnection link = new PipelinedLoadConnection(server.httpPort(), LoadProtocol.HTTP);
             link.send(LoadRequestEncoder.httpRequest(
                     "POST", "/api/v1/projects", "application/json", "{\"id\":\"guard\"}"));
             link.flush();

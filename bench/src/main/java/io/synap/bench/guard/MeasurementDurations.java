@@ -20,7 +20,7 @@ record MeasurementDurations(Duration warmUpMax, Duration window, int blocksMin) 
     }
 
     /** The baseline adds up many steps, so it needs less precision than one of them. */
-    MeasurementDurations forRivals() {
+    MeasurementDurations forPeers() {
         return new MeasurementDurations(Duration.ZERO, window.dividedBy(4), blocksMin / 3);
     }
 }

@@ -120,10 +120,10 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             Map<String, String> versions = versions(children, families);
             String peers = versions.isEmpty() ? "no peers" : String.join(", ", versions.values());
             MachineInfo machine = MachineInfo.describe(peers, workFolder, Clock.systemUTC());
-            ReferenceBuilds.Build other;
+            BaselineBuildProvider.Build other;
             try {
                 other = update && against == null && againstHome == null
-                        ? new ReferenceBuilds.Build(home, "itself")
+                        ? new BaselineBuildProvider.Build(home, "itself")
                         : other(home, children);
             } catch (MeasurementException | IOException | UncheckedIOException e) {
                 notes.add("There is no build to compare with: " + e.getMessage());
@@ -160,8 +160,9 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             }
         }
         return RegressionWorkload.ALL.stream()
-                .filter(each ->
-                        names.isEmpty() ? full || each.setup() == TrialServerSetup.MEMORY : names.contains(each.name()))
+                .filter(each -> names.isEmpty()
+                        ? full || each.setup() == RegressionServerSetup.MEMORY
+                        : names.contains(each.name()))
                 .toList();
     }
 
@@ -218,14 +219,14 @@ public final class RegressionGuardCommand implements Callable<Integer> {
         return versions;
     }
 
-    private ReferenceBuilds.Build other(Path home, ChildProcessRegistry children)
+    private BaselineBuildProvider.Build other(Path home, ChildProcessRegistry children)
             throws IOException, InterruptedException {
         return againstHome != null
-                ? new ReferenceBuilds.Build(againstHome.toAbsolutePath(), againstHome.toString())
-                : new ReferenceBuilds(home, children, progress()).of(Optional.ofNullable(against));
+                ? new BaselineBuildProvider.Build(againstHome.toAbsolutePath(), againstHome.toString())
+                : new BaselineBuildProvider(home, children, progress()).of(Optional.ofNullable(against));
     }
 
-    private RegressionSeverity slowdownMax(Path home, ReferenceBuilds.Build other) {
+    private RegressionSeverity slowdownMax(Path home, BaselineBuildProvider.Build other) {
         if (againstHome == null && other.home().equals(home)) {
             notes.add("Both servers have the same sources, so the factors show only the noise of this machine.");
             return RegressionSeverity.FINE;
@@ -274,7 +275,7 @@ public final class RegressionGuardCommand implements Callable<Integer> {
             }
             progress().println("run " + run + ": " + String.join(", ", open));
             progress().flush();
-            Map<String, TrialResult> results = trial.run(
+            Map<String, RegressionTrialResult> results = trial.run(
                     families.stream().filter(each -> open.contains(each.name())).toList());
             verdicts.replaceAll(each -> Optional.ofNullable(results.get(each.family()))
                     .map(each::with)

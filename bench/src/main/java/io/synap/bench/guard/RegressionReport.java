@@ -3,7 +3,7 @@ package io.synap.bench.guard;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.BenchSamples;
 import io.synap.bench.system.MachineInfo;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ record RegressionReport(
         List<String> remarks = new ArrayList<>(notes);
         for (RegressionVerdict verdict : verdicts) {
             verdict.runs().stream()
-                    .filter(TrialResult.Failed.class::isInstance)
+                    .filter(RegressionTrialResult.Failed.class::isInstance)
                     .map(run -> verdict.family() + ": " + describe(run))
                     .distinct()
                     .forEach(remarks::add);
@@ -105,8 +105,9 @@ record RegressionReport(
     }
 
     private static List<String> cells(RegressionVerdict verdict) {
-        List<PairedRun.Result> results =
-                verdict.measured().stream().map(TrialResult.Measured::builds).toList();
+        List<PairedRun.Result> results = verdict.measured().stream()
+                .map(RegressionTrialResult.Measured::builds)
+                .toList();
         List<String> rivals = new ArrayList<>();
         verdict.ratios().forEach((name, ratio) -> {
             Double stored = verdict.stored().get(name);
@@ -130,7 +131,7 @@ record RegressionReport(
     }
 
     private static String median(List<PairedRun.Result> results, Function<PairedRun.Result, Double> value) {
-        OptionalDouble median = new SampleSeries(results.stream().map(value).toList()).median();
+        OptionalDouble median = new BenchSamples(results.stream().map(value).toList()).median();
         return median.isPresent() ? number(median.getAsDouble()) : "–";
     }
 
@@ -148,11 +149,11 @@ record RegressionReport(
     }
 
     /** One line about a run. */
-    static String describe(TrialResult run) {
+    static String describe(RegressionTrialResult run) {
         return switch (run) {
-            case TrialResult.Measured(PairedRun.Result builds, var _) ->
+            case RegressionTrialResult.Measured(PairedRun.Result builds, var _) ->
                 "CPU " + show(builds.cpu()) + ", time " + show(builds.time());
-            case TrialResult.Failed(boolean ours, String reason) ->
+            case RegressionTrialResult.Failed(boolean ours, String reason) ->
                 (ours ? "this build failed: " : "the other build failed: ")
                         + reason.substring(0, Math.min(reason.length(), REASON_CHARACTERS_MAX));
         };
@@ -179,15 +180,15 @@ record RegressionReport(
         return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(root) + "\n";
     }
 
-    private static void write(TrialResult run, ObjectNode node) {
+    private static void write(RegressionTrialResult run, ObjectNode node) {
         switch (run) {
-            case TrialResult.Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> rivals) -> {
+            case RegressionTrialResult.Measured(PairedRun.Result builds, Map<String, CostRatioEstimate> rivals) -> {
                 node.put("cpu_micros_before", builds.firstMicros()).put("cpu_micros_now", builds.secondMicros());
                 node.set("cpu", JSON.valueToTree(builds.cpu()));
                 node.set("time", JSON.valueToTree(builds.time()));
                 node.set("peers", JSON.valueToTree(rivals));
             }
-            case TrialResult.Failed(boolean ours, String reason) ->
+            case RegressionTrialResult.Failed(boolean ours, String reason) ->
                 node.put(ours ? "failed" : "other_build_failed", reason);
         }
     }

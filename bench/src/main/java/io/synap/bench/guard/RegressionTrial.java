@@ -68,9 +68,9 @@ final class RegressionTrial {
     }
 
     /** The runs by the names of the families. */
-    Map<String, TrialResult> run(List<RegressionWorkload> families) throws InterruptedException {
-        Map<String, TrialResult> runs = new LinkedHashMap<>();
-        for (TrialServerSetup setup : TrialServerSetup.values()) {
+    Map<String, RegressionTrialResult> run(List<RegressionWorkload> families) throws InterruptedException {
+        Map<String, RegressionTrialResult> runs = new LinkedHashMap<>();
+        for (RegressionServerSetup setup : RegressionServerSetup.values()) {
             List<RegressionWorkload> some =
                     families.stream().filter(each -> each.setup() == setup).toList();
             if (!some.isEmpty()) {
@@ -80,7 +80,8 @@ final class RegressionTrial {
         return runs;
     }
 
-    private void run(TrialServerSetup setup, List<RegressionWorkload> families, Map<String, TrialResult> runs)
+    private void run(
+            RegressionServerSetup setup, List<RegressionWorkload> families, Map<String, RegressionTrialResult> runs)
             throws InterruptedException {
         try (ChildProcessRegistry children = new ChildProcessRegistry(workFolder).closedAtExit()) {
             Running now = launch(children, setup.source(children, plan.now(), plan.settings()), setup);
@@ -89,7 +90,7 @@ final class RegressionTrial {
             var _ = now.ready();
             var _ = ofOther(before::ready);
             for (RegressionWorkload family : families) {
-                TrialResult run = inTime(() -> measure(children, family, before, now));
+                RegressionTrialResult run = inTime(() -> measure(children, family, before, now));
                 runs.put(family.name(), run);
                 progress.println("  " + family.name() + ": " + RegressionReport.describe(run));
                 progress.flush();
@@ -99,7 +100,8 @@ final class RegressionTrial {
         }
     }
 
-    private static Running launch(ChildProcessRegistry children, BenchServerProvider source, TrialServerSetup setup)
+    private static Running launch(
+            ChildProcessRegistry children, BenchServerProvider source, RegressionServerSetup setup)
             throws IOException, InterruptedException {
         Set<ProcessHandle> earlier = ProcessHandle.current().children().collect(Collectors.toSet());
         BenchServer server = source.launch(setup.options(children.temporaryFolder("synap-guard-")));
@@ -112,8 +114,9 @@ final class RegressionTrial {
     }
 
     /** The loads have no timeouts of their own, and a build may never answer. */
-    private TrialResult inTime(Callable<TrialResult> measurement) throws OtherBuildException, InterruptedException {
-        FutureTask<TrialResult> task = new FutureTask<>(measurement);
+    private RegressionTrialResult inTime(Callable<RegressionTrialResult> measurement)
+            throws OtherBuildException, InterruptedException {
+        FutureTask<RegressionTrialResult> task = new FutureTask<>(measurement);
         Thread.ofPlatform().daemon().name("load").start(task);
         try {
             return task.get(FAMILY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -131,7 +134,8 @@ final class RegressionTrial {
         }
     }
 
-    private TrialResult measure(ChildProcessRegistry children, RegressionWorkload family, Running before, Running now)
+    private RegressionTrialResult measure(
+            ChildProcessRegistry children, RegressionWorkload family, Running before, Running now)
             throws IOException, InterruptedException {
         MeasurementDurations pace = plan.pace().times(family.timeFactor());
         try (FixedWorkLoadGenerator ours = family.load().open(now.server());
@@ -147,7 +151,7 @@ final class RegressionTrial {
                     beside(children, family, rival, side).ifPresent(ratio -> rivals.put(rival.name(), ratio));
                 }
             }
-            return new TrialResult.Measured(builds, rivals);
+            return new RegressionTrialResult.Measured(builds, rivals);
         }
     }
 
@@ -168,7 +172,7 @@ final class RegressionTrial {
                     FixedWorkLoadGenerator load = rival.load().open(server)) {
                 PairedRun pairedRun =
                         new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), ours, System::nanoTime);
-                return Optional.of(pairedRun.window(plan.pace().forRivals()).cpu());
+                return Optional.of(pairedRun.window(plan.pace().forPeers()).cpu());
             }
         } catch (IOException | RuntimeException e) {
             progress.println("  " + family.name() + " was not measured beside " + rival.name() + ": " + e.getMessage());
@@ -187,8 +191,8 @@ final class RegressionTrial {
         }
     }
 
-    private static TrialResult failed(Throwable cause) {
-        return new TrialResult.Failed(
+    private static RegressionTrialResult failed(Throwable cause) {
+        return new RegressionTrialResult.Failed(
                 !(cause instanceof OtherBuildException),
                 Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
     }

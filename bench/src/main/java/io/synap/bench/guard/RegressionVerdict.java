@@ -1,6 +1,6 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.BenchSamples;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *
  * @param stored the ratios of the baseline, by the names of the rivals
  */
-record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Double> stored, Rules rules) {
+record RegressionVerdict(String family, List<RegressionTrialResult> runs, Map<String, Double> stored, Rules rules) {
     /**
      * The verdict rules.
      *
@@ -30,17 +30,17 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
 
     /** One way to look at a run; empty if the run does not have it. */
     private record Measure(
-            Function<TrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
+            Function<RegressionTrialResult.Measured, Optional<CostRatioEstimate>> estimate, RegressionSeverity max) {}
 
-    RegressionVerdict with(TrialResult run) {
+    RegressionVerdict with(RegressionTrialResult run) {
         return new RegressionVerdict(
                 family, Stream.concat(runs.stream(), Stream.of(run)).toList(), stored, rules);
     }
 
-    List<TrialResult.Measured> measured() {
+    List<RegressionTrialResult.Measured> measured() {
         return runs.stream()
-                .filter(TrialResult.Measured.class::isInstance)
-                .map(TrialResult.Measured.class::cast)
+                .filter(RegressionTrialResult.Measured.class::isInstance)
+                .map(RegressionTrialResult.Measured.class::cast)
                 .toList();
     }
 
@@ -83,14 +83,14 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
     /** By the names of the rivals, the median of the runs' ratios. */
     Map<String, Double> ratios() {
         Map<String, List<Double>> all = new TreeMap<>();
-        for (TrialResult.Measured run : measured()) {
+        for (RegressionTrialResult.Measured run : measured()) {
             run.rivals()
                     .forEach((name, ratio) ->
                             all.computeIfAbsent(name, _ -> new ArrayList<>()).add(ratio.factor()));
         }
         Map<String, Double> medians = new TreeMap<>();
         all.forEach((name, ratios) ->
-                medians.put(name, new SampleSeries(ratios).median().orElseThrow()));
+                medians.put(name, new BenchSamples(ratios).median().orElseThrow()));
         return medians;
     }
 
@@ -116,10 +116,12 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
     }
 
     private RegressionSeverity worst(Stream<Measure> measures) {
-        return measures.map(this::agreed).max(Comparator.naturalOrder()).orElse(RegressionSeverity.FINE);
+        return measures.map(this::majoritySeverity)
+                .max(Comparator.naturalOrder())
+                .orElse(RegressionSeverity.FINE);
     }
 
-    private RegressionSeverity agreed(Measure measure) {
+    private RegressionSeverity majoritySeverity(Measure measure) {
         // What can only warn causes no further runs, so the runs that exist decide.
         int needed = measure.max() == RegressionSeverity.WARNING ? measured().size() / 2 + 1 : majority();
         RegressionSeverity agreed = estimates(measure).stream()
@@ -133,7 +135,7 @@ record RegressionVerdict(String family, List<TrialResult> runs, Map<String, Doub
 
     private long failures() {
         return runs.stream()
-                .filter(run -> run instanceof TrialResult.Failed failed && failed.ours())
+                .filter(run -> run instanceof RegressionTrialResult.Failed failed && failed.ours())
                 .count();
     }
 

@@ -1,11 +1,11 @@
 package io.synap.bench.guard;
 
-import io.synap.bench.broker.KeyWriteClient;
-import io.synap.bench.broker.KvConnection;
-import io.synap.bench.broker.RedisListClient;
-import io.synap.bench.broker.SynapQueueClient;
-import io.synap.bench.pubsub.NatsDialect;
-import io.synap.bench.pubsub.RespDialect;
+import io.synap.bench.broker.KeyWriteBenchClient;
+import io.synap.bench.broker.KvBenchConnection;
+import io.synap.bench.broker.RedisListBenchClient;
+import io.synap.bench.broker.SynapQueueBenchClient;
+import io.synap.bench.pubsub.NatsPubSubProtocol;
+import io.synap.bench.pubsub.RespPubSubProtocol;
 import io.synap.bench.server.RedisLauncher;
 import java.util.List;
 
@@ -17,7 +17,7 @@ import java.util.List;
  */
 record RegressionWorkload(
         String name,
-        TrialServerSetup setup,
+        RegressionServerSetup setup,
         FixedWorkLoadGenerator.Opener load,
         int timeFactor,
         List<BaselinePeer> rivals) {
@@ -42,38 +42,40 @@ record RegressionWorkload(
             inMemory("kv", LoadGeneratorFactory.keys(SET_PERCENT), redis(LoadGeneratorFactory.keys(SET_PERCENT))),
             inMemory(
                     "queue",
-                    LoadGeneratorFactory.queue(new SynapQueueClient()),
-                    redis(LoadGeneratorFactory.queue(new RedisListClient()))),
+                    LoadGeneratorFactory.queue(new SynapQueueBenchClient()),
+                    redis(LoadGeneratorFactory.queue(new RedisListBenchClient()))),
             inMemory("stream", LoadGeneratorFactory::stream, redis(LoadGeneratorFactory::stream)),
             inMemory(
                     "pubsub",
-                    LoadGeneratorFactory.fanout(new RespDialect()),
-                    redis(LoadGeneratorFactory.fanout(new RespDialect())),
-                    new BaselinePeer("nats", LoadGeneratorFactory.fanout(new NatsDialect()))),
+                    LoadGeneratorFactory.fanout(new RespPubSubProtocol()),
+                    redis(LoadGeneratorFactory.fanout(new RespPubSubProtocol())),
+                    new BaselinePeer("nats", LoadGeneratorFactory.fanout(new NatsPubSubProtocol()))),
             inMemory("http", LoadGeneratorFactory::http, REDIS_KEYS),
             inMemory("ws", LoadGeneratorFactory::webSocket, REDIS_KEYS),
             new RegressionWorkload(
                     "logs",
-                    TrialServerSetup.MEMORY,
+                    RegressionServerSetup.MEMORY,
                     LogIngestLoad.until("synap_logs_processed_lines_total"),
                     2,
                     List.of(REDIS_KEYS)),
             new RegressionWorkload(
                     "persistence",
-                    TrialServerSetup.DURABLE,
+                    RegressionServerSetup.DURABLE,
                     LoadGeneratorFactory.keys(100),
                     1,
                     List.of(redis(LoadGeneratorFactory.keys(100)))),
             new RegressionWorkload(
                     "cluster",
-                    TrialServerSetup.CLUSTER,
-                    LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.RESP)),
+                    RegressionServerSetup.CLUSTER,
+                    LoadGeneratorFactory.writes(new KeyWriteBenchClient(KvBenchConnection.Protocol.RESP)),
                     3,
                     List.of(
-                            redis(LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.RESP))),
+                            redis(LoadGeneratorFactory.writes(
+                                    new KeyWriteBenchClient(KvBenchConnection.Protocol.RESP))),
                             new BaselinePeer(
                                     "etcd",
-                                    LoadGeneratorFactory.writes(new KeyWriteClient(KvConnection.Protocol.ETCD))))));
+                                    LoadGeneratorFactory.writes(
+                                            new KeyWriteBenchClient(KvBenchConnection.Protocol.ETCD))))));
 
     /** A busy machine slows different loads by different factors, so their ratio counts less than that of equal loads. */
     RegressionVerdict.Rules rules(RegressionVerdict.Rules ofSuite) {
@@ -88,7 +90,7 @@ record RegressionWorkload(
 
     private static RegressionWorkload inMemory(
             String name, FixedWorkLoadGenerator.Opener load, BaselinePeer... rivals) {
-        return new RegressionWorkload(name, TrialServerSetup.MEMORY, load, 1, List.of(rivals));
+        return new RegressionWorkload(name, RegressionServerSetup.MEMORY, load, 1, List.of(rivals));
     }
 
     private static BaselinePeer redis(FixedWorkLoadGenerator.Opener load) {

@@ -1,13 +1,13 @@
 package io.synap.bench.harness;
 
-import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.RedisBenchmarkRunner;
+import io.synap.bench.report.BenchScenarioResult;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.LineChartData;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.ExecutableFinder;
 import java.io.IOException;
@@ -49,12 +49,12 @@ public final class BenchmarkEnvironment {
     private final ChildProcessRegistry children;
     private final BenchServerProvider ours;
     private final List<BenchServerProvider> theirs;
-    private final WorkloadSettings settings;
+    private final BenchWorkloadSettings settings;
     private final PrintWriter progress;
     private final ResourceFootprintRecorder footprints;
     private final List<Started> started = new ArrayList<>();
     private final List<Path> folders = new ArrayList<>();
-    private final Map<String, SampleCollector> metrics = new LinkedHashMap<>();
+    private final Map<String, BenchSampleCollector> metrics = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final List<LineChartData> curves = new ArrayList<>();
     private Optional<String> turn = Optional.empty();
@@ -63,7 +63,7 @@ public final class BenchmarkEnvironment {
             ChildProcessRegistry children,
             BenchServerProvider ours,
             List<BenchServerProvider> theirs,
-            WorkloadSettings settings,
+            BenchWorkloadSettings settings,
             PrintWriter progress) {
         this.children = children;
         this.ours = ours;
@@ -74,11 +74,11 @@ public final class BenchmarkEnvironment {
     }
 
     /** Measures the row, and adds the footprints of its servers. */
-    public BenchmarkRowResult measure(String name, BenchmarkRow row) throws IOException, InterruptedException {
+    public BenchScenarioResult measure(String name, BenchmarkScenario row) throws IOException, InterruptedException {
         try {
             row.measure(this);
         } catch (RowSkippedException skipped) {
-            return new BenchmarkRowResult.Skipped(name, String.valueOf(skipped.getMessage()));
+            return new BenchScenarioResult.Skipped(name, String.valueOf(skipped.getMessage()));
         } finally {
             stopAll();
             folders.forEach(children::delete);
@@ -87,7 +87,7 @@ public final class BenchmarkEnvironment {
         List<BenchmarkMetric> figures = metrics.values().stream()
                 .flatMap(each -> each.metrics().stream())
                 .toList();
-        return new BenchmarkRowResult.Measured(name, figures, List.copyOf(notes), curves, footprints.all());
+        return new BenchScenarioResult.Measured(name, figures, List.copyOf(notes), curves, footprints.all());
     }
 
     /** Skips the row, with this reason, unless the condition holds. */
@@ -113,7 +113,7 @@ public final class BenchmarkEnvironment {
         return children;
     }
 
-    public WorkloadSettings settings() {
+    public BenchWorkloadSettings settings() {
         return settings;
     }
 
@@ -180,29 +180,31 @@ public final class BenchmarkEnvironment {
     }
 
     /** Starts a server and returns at once. Rows start all servers through their stage, which measures their footprints. */
-    public BenchServer launch(BenchServerProvider source, LaunchOptions options)
+    public BenchServer launch(BenchServerProvider source, ServerLaunchOptions options)
             throws IOException, InterruptedException {
         boolean single = theirs.contains(source) && source.name().equals(ours.name());
         return footprints.launch(single ? "single server" : source.name(), source, options);
     }
 
     /** Starts all servers with the same persistence, each in an empty folder, and waits for them. */
-    public List<BenchServer> start(PersistenceMode persistence) throws IOException, InterruptedException {
+    public List<BenchServer> start(BenchPersistenceMode persistence) throws IOException, InterruptedException {
         return start(sources(), persistence);
     }
 
-    public List<BenchServer> start(List<BenchServerProvider> sources, PersistenceMode persistence)
+    public List<BenchServer> start(List<BenchServerProvider> sources, BenchPersistenceMode persistence)
             throws IOException, InterruptedException {
         return start(sources, persistence, UnaryOperator.identity());
     }
 
     public List<BenchServer> start(
-            List<BenchServerProvider> sources, PersistenceMode persistence, UnaryOperator<LaunchOptions> adjust)
+            List<BenchServerProvider> sources,
+            BenchPersistenceMode persistence,
+            UnaryOperator<ServerLaunchOptions> adjust)
             throws IOException, InterruptedException {
         List<BenchServer> servers = new ArrayList<>();
         for (BenchServerProvider source : turns(0, sources, BenchServerProvider::name)) {
             Path folder = newFolder(source);
-            servers.add(launch(source, adjust.apply(LaunchOptions.of(persistence, folder))));
+            servers.add(launch(source, adjust.apply(ServerLaunchOptions.of(persistence, folder))));
             started.add(new Started(source, servers.getLast(), folder));
         }
         for (BenchServer server : turns(0, servers)) {
@@ -212,14 +214,14 @@ public final class BenchmarkEnvironment {
     }
 
     /** Starts Synap alone, with these settings as {@code path=value}. */
-    public BenchServer startOurs(PersistenceMode persistence, String... paths)
+    public BenchServer startOurs(BenchPersistenceMode persistence, String... paths)
             throws IOException, InterruptedException {
         return start(List.of(ours), persistence, options -> options.withSettings(paths))
                 .getFirst();
     }
 
     /** Starts the servers that {@link #server} returns. */
-    public <C> void startTargets(List<BenchmarkTarget<C>> targets, PersistenceMode persistence)
+    public <C> void startTargets(List<BenchmarkTarget<C>> targets, BenchPersistenceMode persistence)
             throws IOException, InterruptedException {
         start(targets.stream().map(BenchmarkTarget::source).distinct().toList(), persistence);
     }
@@ -253,27 +255,28 @@ public final class BenchmarkEnvironment {
         return folders.getLast();
     }
 
-    public RedisBenchmark redisBenchmark() {
-        return new RedisBenchmark(children, settings.clients());
+    public RedisBenchmarkRunner redisBenchmark() {
+        return new RedisBenchmarkRunner(children, settings.clients());
     }
 
     /** A metric of Synap only. */
-    public SampleCollector own(String id, String title, String unit) {
-        return metric(id, title, unit, SampleCollector.Comparison.NONE);
+    public BenchSampleCollector own(String id, String title, String unit) {
+        return metric(id, title, unit, BenchSampleCollector.Comparison.NONE);
     }
 
     /** A metric with samples of the {@link #sources}. */
-    public SampleCollector versusRedis(String id, String title, String unit) {
-        return metric(id, title, unit, SampleCollector.Comparison.REDIS);
+    public BenchSampleCollector versusRedis(String id, String title, String unit) {
+        return metric(id, title, unit, BenchSampleCollector.Comparison.REDIS);
     }
 
     /** A metric with samples under the names that the tables show. */
-    public SampleCollector versusPeers(String id, String title, String unit) {
-        return metric(id, title, unit, SampleCollector.Comparison.PEERS);
+    public BenchSampleCollector versusPeers(String id, String title, String unit) {
+        return metric(id, title, unit, BenchSampleCollector.Comparison.PEERS);
     }
 
-    private SampleCollector metric(String id, String title, String unit, SampleCollector.Comparison comparison) {
-        return metrics.computeIfAbsent(id, _ -> new SampleCollector(id, title, unit, comparison));
+    private BenchSampleCollector metric(
+            String id, String title, String unit, BenchSampleCollector.Comparison comparison) {
+        return metrics.computeIfAbsent(id, _ -> new BenchSampleCollector(id, title, unit, comparison));
     }
 
     public void curve(LineChartData curve) {

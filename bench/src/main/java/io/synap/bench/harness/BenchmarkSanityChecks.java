@@ -1,9 +1,9 @@
 package io.synap.bench.harness;
 
-import io.synap.bench.load.ControlCommandReply;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BenchRespReply;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RedisBenchmarkRunner;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -18,7 +18,7 @@ public final class BenchmarkSanityChecks {
 
     /** The number of commands executed so far, if the server counts them. */
     public static OptionalLong commandsServed(BenchServer server) throws IOException {
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             String served = client.info("stats").get("total_commands_processed");
             // The server has had commands before, so 0 means that it does not count them.
             return served == null || served.equals("0")
@@ -38,10 +38,10 @@ public final class BenchmarkSanityChecks {
     /** Checks that the server has all keys that redis-benchmark uses, with complete values. */
     public static void requireKeySpace(BenchServer server) throws IOException {
         SplittableRandom random = new SplittableRandom(7);
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             for (int i = 0; i < SAMPLED_KEYS; i++) {
-                ControlCommandReply value =
-                        client.call("GET", LoadRequestEncoder.keyName(random.nextLong(RedisBenchmark.KEY_SPACE)));
+                BenchRespReply value =
+                        client.call("GET", LoadRequestEncoder.keyName(random.nextLong(RedisBenchmarkRunner.KEY_SPACE)));
                 if (value.isError() || value.isNil() || value.text().length() != LoadRequestEncoder.VALUE_BYTES) {
                     throw new MeasurementException(server.name() + " answered a GET with: " + value.text());
                 }
@@ -63,7 +63,7 @@ public final class BenchmarkSanityChecks {
         }
         SplittableRandom random = new SplittableRandom(11);
         LoadRequestEncoder requests = new LoadRequestEncoder();
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             for (int i = 0; i < SAMPLED_KEYS; i++) {
                 long key = random.nextLong(count);
                 if (!client.text("GET", LoadRequestEncoder.keyName(key)).equals(requests.valueOf(key))) {

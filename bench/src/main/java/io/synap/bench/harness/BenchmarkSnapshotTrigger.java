@@ -1,6 +1,6 @@
 package io.synap.bench.harness;
 
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -17,7 +17,7 @@ public final class BenchmarkSnapshotTrigger {
 
     /** Returns the seconds from BGSAVE until LASTSAVE changes, accurate to about ten milliseconds. */
     public static double take(BenchServer server) throws IOException {
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             long before = client.number("LASTSAVE");
             long start = System.nanoTime();
             client.text("BGSAVE");
@@ -33,7 +33,7 @@ public final class BenchmarkSnapshotTrigger {
 
     /** LASTSAVE has a resolution of one second, so two snapshots within the same second cannot be distinguished. */
     public static void awaitNextSecond(BenchServer server) throws IOException {
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             long last = client.number("LASTSAVE");
             while (TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()) <= last) {
                 LockSupport.parkNanos(POLL_NANOS);

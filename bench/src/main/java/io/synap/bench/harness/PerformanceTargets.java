@@ -75,15 +75,15 @@ final class PerformanceTargets {
 
     private PerformanceTargets() {}
 
-    static PerformanceTarget of(String figure) {
-        return TARGETS.getOrDefault(figure, PerformanceTarget.none());
+    static PerformanceTarget of(String metric) {
+        return TARGETS.getOrDefault(metric, PerformanceTarget.none());
     }
 
-    private static Map.Entry<String, PerformanceTarget> ratio(String figure, double bound) {
-        return Map.entry(figure, new PerformanceTarget.Ratio(bound));
+    private static Map.Entry<String, PerformanceTarget> ratio(String metric, double bound) {
+        return Map.entry(metric, new PerformanceTarget.Ratio(bound));
     }
 
-    private static Map.Entry<String, PerformanceTarget> own(String figure, double bound) {
-        return Map.entry(figure, new PerformanceTarget.Own(bound));
+    private static Map.Entry<String, PerformanceTarget> own(String metric, double bound) {
+        return Map.entry(metric, new PerformanceTarget.Own(bound));
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.bench.harness;
 
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.util.List;
@@ -14,25 +14,25 @@ import java.util.function.Predicate;
 
 /** A server that becomes the replica of another one, by the commands that Synap and Redis share. Thread-safe, except {@link #close}. */
 public final class ReplicaUnderTest implements AutoCloseable {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final BenchmarkEnvironment stage;
     private final BenchServer server;
 
     /** Starts an empty server, which follows nobody yet. */
-    public ReplicaUnderTest(BenchmarkEnvironment stage, BenchServerProvider source)
+    public ReplicaUnderTest(BenchmarkEnvironment env, BenchServerProvider source)
             throws IOException, InterruptedException {
-        this.stage = stage;
-        server = start(stage, List.of(source)).getFirst();
+        this.stage = env;
+        server = start(env, List.of(source)).getFirst();
     }
 
     /** Starts servers that can have replicas. */
-    public static List<BenchServer> start(BenchmarkEnvironment stage, List<BenchServerProvider> sources)
+    public static List<BenchServer> start(BenchmarkEnvironment env, List<BenchServerProvider> sources)
             throws IOException, InterruptedException {
         // Redis would wait five seconds for further replicas, and rewrite its log during the measurement.
-        return stage.start(
+        return env.start(
                 sources,
-                PersistenceMode.EVERYSEC,
+                BenchPersistenceMode.EVERYSEC,
                 options -> options.withSettings("replication.port=0")
                         .withRedisOptions("--repl-diskless-sync-delay", "0", "--auto-aof-rewrite-percentage", "0"));
     }
@@ -43,7 +43,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
 
     /** Begins to follow the server at a port of this machine. */
     public void follow(int port) throws IOException {
-        RespClient.run(server().port(), "REPLICAOF", "127.0.0.1", Integer.toString(port));
+        BenchRespClient.run(server().port(), "REPLICAOF", "127.0.0.1", Integer.toString(port));
     }
 
     /** Waits until the replica has a copy, and answers reads. */
@@ -74,7 +74,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
             if (condition.test(lines)) {
                 return lines;
             }
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
         throw new MeasurementException("the replica of " + server().name() + " " + otherwise);
     }
@@ -89,7 +89,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
     }
 
     private boolean answersReads() {
-        try (RespClient client = server().connect()) {
+        try (BenchRespClient client = server().connect()) {
             return !client.call("GET", "any").isError();
         } catch (IOException loading) {
             return false;

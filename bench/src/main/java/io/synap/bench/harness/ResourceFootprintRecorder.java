@@ -4,7 +4,7 @@ import io.synap.bench.gclog.GcLog;
 import io.synap.bench.report.ResourceFootprint;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.LaunchOptions;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class ResourceFootprintRecorder {
     }
 
     /** Starts the server, and measures it under this name when it is closed. */
-    BenchServer launch(String name, BenchServerProvider source, LaunchOptions options)
+    BenchServer launch(String name, BenchServerProvider source, ServerLaunchOptions options)
             throws IOException, InterruptedException {
         if (!source.startable()) {
             return source.launch(options);

@@ -48,7 +48,7 @@ public final class ClosedLoopGenerator {
     }
 
     private static long loadSlice(int port, long first, long last) throws IOException {
-        try (PipelinedConnection connection = new PipelinedConnection(port, LoadProtocol.KEYS)) {
+        try (PipelinedLoadConnection connection = new PipelinedLoadConnection(port, LoadProtocol.KEYS)) {
             for (long key = first; key < last; ) {
                 for (int i = 0; i < LOAD_BATCH && key < last; i++) {
                     connection.request(key++, true);
@@ -62,7 +62,7 @@ public final class ClosedLoopGenerator {
     private static long mixedClient(int port, long keys, int setPercent, long deadline, long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         long done = 0;
-        try (PipelinedConnection connection = new PipelinedConnection(port, LoadProtocol.KEYS)) {
+        try (PipelinedLoadConnection connection = new PipelinedLoadConnection(port, LoadProtocol.KEYS)) {
             while (System.nanoTime() < deadline) {
                 for (int i = 0; i < MIXED_BATCH; i++) {
                     connection.request(random.nextLong(keys), random.nextInt(100) < setPercent);

@@ -4,7 +4,7 @@ import io.synap.bench.system.MeasurementException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** The requests of a {@link PipelinedConnection}, and the framing of its replies. Thread-safe, no state. */
+/** The requests of a {@link PipelinedLoadConnection}, and the framing of its replies. Thread-safe, no state. */
 public enum LoadProtocol {
     /** SET and GET over the Redis protocol. */
     KEYS,
@@ -33,7 +33,7 @@ public enum LoadProtocol {
             return new HttpResponseScanner(answered)::scan;
         }
         RespReplyScanner scanner = new RespReplyScanner(kind -> {
-            if (kind == ControlCommandReply.Kind.NIL) {
+            if (kind == BenchRespReply.Kind.NIL) {
                 throw new MeasurementException("a key that was loaded is missing");
             }
             answered.run();

@@ -1,6 +1,6 @@
 package io.synap.bench.load;
 
-import static io.synap.bench.load.RespClient.ascii;
+import static io.synap.bench.load.BenchRespClient.ascii;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -65,7 +65,7 @@ public final class OpenLoopGenerator {
     private final SplittableRandom random = new SplittableRandom(42);
     private final Histogram latency = new Histogram(LATENCY_NANOS_MAX, 3);
     private final Histogram lateness = new Histogram(LATENCY_NANOS_MAX, 3);
-    private final List<PipelinedConnection> connections = new ArrayList<>();
+    private final List<PipelinedLoadConnection> connections = new ArrayList<>();
     private long measuredFrom = Long.MAX_VALUE;
     private int turn;
 
@@ -77,12 +77,12 @@ public final class OpenLoopGenerator {
     public Outcome run(MeasurementWindow window) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < plan.connections(); i++) {
-                connections.add(new PipelinedConnection(plan.port(), plan.traffic(), this::answered));
+                connections.add(new PipelinedLoadConnection(plan.port(), plan.traffic(), this::answered));
                 connections.getLast().register(selector);
             }
             return measure(window, selector);
         } finally {
-            for (PipelinedConnection connection : connections) {
+            for (PipelinedLoadConnection connection : connections) {
                 connection.close();
             }
         }
@@ -118,7 +118,7 @@ public final class OpenLoopGenerator {
         while (schedule.due(now)) {
             long intended = schedule.nextNanos();
             schedule.issue();
-            PipelinedConnection connection = connections.get(turn);
+            PipelinedLoadConnection connection = connections.get(turn);
             turn = (turn + 1) % connections.size();
             long key = random.nextLong(plan.keys());
             connection.request(key, random.nextInt(100) < plan.setPercent(), intended);
@@ -129,7 +129,7 @@ public final class OpenLoopGenerator {
     }
 
     private void pump(Selector selector) throws IOException {
-        for (PipelinedConnection connection : connections) {
+        for (PipelinedLoadConnection connection : connections) {
             connection.send();
         }
         selector.selectNow(OpenLoopGenerator::readReady);
@@ -137,7 +137,7 @@ public final class OpenLoopGenerator {
 
     private static void readReady(SelectionKey key) {
         try {
-            ((PipelinedConnection) key.attachment()).receive();
+            ((PipelinedLoadConnection) key.attachment()).receive();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -171,6 +171,8 @@ public final class OpenLoopGenerator {
     }
 
     private long outstanding() {
-        return connections.stream().mapToLong(PipelinedConnection::outstanding).sum();
+        return connections.stream()
+                .mapToLong(PipelinedLoadConnection::outstanding)
+                .sum();
     }
 }

@@ -13,7 +13,7 @@ public final class RespReplyScanner {
 
     /** Is notified of each complete reply. */
     public interface Listener {
-        void reply(ControlCommandReply.Kind kind);
+        void reply(BenchRespReply.Kind kind);
     }
 
     private enum State {
@@ -82,9 +82,9 @@ public final class RespReplyScanner {
             state = State.BODY;
         } else if (type == '-') {
             errors++;
-            finish(ControlCommandReply.Kind.ERROR);
+            finish(BenchRespReply.Kind.ERROR);
         } else {
-            finish(type == '_' || type == '$' ? ControlCommandReply.Kind.NIL : ControlCommandReply.Kind.TEXT);
+            finish(type == '_' || type == '$' ? BenchRespReply.Kind.NIL : BenchRespReply.Kind.TEXT);
         }
     }
 
@@ -93,11 +93,11 @@ public final class RespReplyScanner {
         bytes.position(bytes.position() + step);
         bodyLeft -= step;
         if (bodyLeft == 0) {
-            finish(ControlCommandReply.Kind.TEXT);
+            finish(BenchRespReply.Kind.TEXT);
         }
     }
 
-    private void finish(ControlCommandReply.Kind kind) {
+    private void finish(BenchRespReply.Kind kind) {
         state = State.TYPE;
         listener.reply(kind);
     }

@@ -16,23 +16,23 @@ final class ByteStreamVerifier {
 
     private final ByteBuffer span;
     private final int itemBytes;
-    private final byte[] interjection;
+    private final byte[] serverPing;
     private int position;
-    private int interjected;
-    private long interjections;
+    private int pingOffset;
+    private long pingCount;
     private long bytes;
 
     /**
      * Expects repetitions of this cycle.
      *
-     * @param interjection data that may arrive between two items; may be empty
+     * @param serverPing data that may arrive between two items; may be empty
      */
-    ByteStreamVerifier(byte[] cycle, int itemBytes, byte[] interjection) {
+    ByteStreamVerifier(byte[] cycle, int itemBytes, byte[] serverPing) {
         if (cycle.length == 0 || cycle.length % itemBytes != 0) {
             throw new IllegalArgumentException(cycle.length + " bytes are not a cycle of items of " + itemBytes);
         }
         this.itemBytes = itemBytes;
-        this.interjection = interjection.clone();
+        this.serverPing = serverPing.clone();
         int times = Math.max(1, SPAN_BYTES / cycle.length);
         span = ByteBuffer.allocateDirect(times * cycle.length);
         for (int i = 0; i < times; i++) {
@@ -43,8 +43,8 @@ final class ByteStreamVerifier {
     /** Processes all received bytes. */
     void receive(ByteBuffer in) {
         while (in.hasRemaining()) {
-            if (interjected > 0) {
-                interject(in.get());
+            if (pingOffset > 0) {
+                matchPingByte(in.get());
             } else {
                 compare(in);
             }
@@ -57,8 +57,8 @@ final class ByteStreamVerifier {
     }
 
     /** The number of complete server pings; each may require a reply. */
-    long interjections() {
-        return interjections;
+    long pingCount() {
+        return pingCount;
     }
 
     private void compare(ByteBuffer in) {
@@ -76,34 +76,34 @@ final class ByteStreamVerifier {
 
     private void differ(ByteBuffer in) {
         int partial = position % itemBytes;
-        if (partial >= interjection.length || !beginAlike(partial) || in.get(in.position()) != interjection[partial]) {
+        if (partial >= serverPing.length || !beginAlike(partial) || in.get(in.position()) != serverPing[partial]) {
             throw unexpected(in);
         }
         // The start of an interjection was mistaken for that of an item, because PING and PONG of NATS start with the
         // same letter.
         position -= partial;
         bytes -= partial;
-        interjected = partial;
-        interject(in.get());
+        pingOffset = partial;
+        matchPingByte(in.get());
     }
 
     private boolean beginAlike(int length) {
         for (int i = 0; i < length; i++) {
-            if (span.get(position - length + i) != interjection[i]) {
+            if (span.get(position - length + i) != serverPing[i]) {
                 return false;
             }
         }
         return true;
     }
 
-    private void interject(byte next) {
-        if (next != interjection[interjected]) {
+    private void matchPingByte(byte next) {
+        if (next != serverPing[pingOffset]) {
             throw new MeasurementException("the server sent unexpected data between two messages");
         }
-        interjected++;
-        if (interjected == interjection.length) {
-            interjected = 0;
-            interjections++;
+        pingOffset++;
+        if (pingOffset == serverPing.length) {
+            pingOffset = 0;
+            pingCount++;
         }
     }
 

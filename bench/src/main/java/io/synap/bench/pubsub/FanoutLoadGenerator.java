@@ -33,7 +33,7 @@ public final class FanoutLoadGenerator {
      * too far behind
      */
     public record Plan(
-            PubSubTopology subject,
+            PubSubBenchTopology subject,
             int subscribers,
             int pipeline,
             long aheadBytesMax,
@@ -49,7 +49,7 @@ public final class FanoutLoadGenerator {
     public record Outcome(OperationCost cost, long deliveries) {}
 
     private final Plan plan;
-    private final PubSubDialect dialect;
+    private final PubSubBenchProtocol dialect;
     private final int port;
     private final ServerCpuClock cpu;
 
@@ -57,7 +57,7 @@ public final class FanoutLoadGenerator {
     private final AtomicLong sent = new AtomicLong();
     private volatile boolean stopped;
 
-    public FanoutLoadGenerator(Plan plan, PubSubDialect dialect, int port, ServerCpuClock cpu) {
+    public FanoutLoadGenerator(Plan plan, PubSubBenchProtocol dialect, int port, ServerCpuClock cpu) {
         this.plan = plan;
         this.dialect = dialect;
         this.port = port;
@@ -66,10 +66,9 @@ public final class FanoutLoadGenerator {
 
     /** Runs the load; may be called once. */
     public Outcome run() throws IOException, InterruptedException {
-        EncodedPubSubTraffic wire =
-                new EncodedPubSubTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
+        PubSubBenchTraffic wire = new PubSubBenchTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
         try (LoadThreads threads = new LoadThreads(2);
-                FanoutSubscribers receivers = new FanoutSubscribers(wire)) {
+                FanoutLoadSubscribers receivers = new FanoutLoadSubscribers(wire)) {
             for (int i = 0; i < plan.subscribers(); i++) {
                 receivers.add(port);
             }
@@ -81,7 +80,7 @@ public final class FanoutLoadGenerator {
         }
     }
 
-    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutSubscribers receivers)
+    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutLoadSubscribers receivers)
             throws IOException, InterruptedException {
         Future<?> receiving = threads.start(receivers::run);
         Future<?> sending = threads.start(publisher);
@@ -106,7 +105,7 @@ public final class FanoutLoadGenerator {
     }
 
     /** Sends a batch, reads its answers, and sends the next one. It waits while the slowest subscriber is too far behind. */
-    private void publish(PubSubConnection publisher, EncodedPubSubTraffic wire, FanoutSubscribers receivers)
+    private void publish(PubSubConnection publisher, PubSubBenchTraffic wire, FanoutLoadSubscribers receivers)
             throws IOException {
         byte[] all = wire.requests();
         ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);
@@ -127,7 +126,7 @@ public final class FanoutLoadGenerator {
         }
     }
 
-    private void requireExact(FanoutSubscribers receivers) {
+    private void requireExact(FanoutLoadSubscribers receivers) {
         long expected = sent.get() * plan.subscribers();
         if (receivers.received() != expected) {
             throw new MeasurementException(

@@ -14,11 +14,11 @@ import java.nio.channels.SocketChannel;
 /** The connection of a publisher or a subscriber. It verifies all that it receives. Confined to one thread, except {@link #close}. */
 final class PubSubConnection implements Closeable {
     private final SocketChannel channel;
-    private final PubSubDialect dialect;
+    private final PubSubBenchProtocol dialect;
     private ByteStreamVerifier expected;
     private long answeredInterjections;
 
-    private PubSubConnection(int port, EncodedPubSubTraffic wire, boolean subscribes) throws IOException {
+    private PubSubConnection(int port, PubSubBenchTraffic wire, boolean subscribes) throws IOException {
         dialect = wire.dialect();
         expected = subscribes ? wire.pushes() : wire.answers();
         channel = LoopbackSockets.channel(port);
@@ -35,11 +35,11 @@ final class PubSubConnection implements Closeable {
         }
     }
     /** Its items are the answers to batches. */
-    static PubSubConnection publisher(int port, EncodedPubSubTraffic wire) throws IOException {
+    static PubSubConnection publisher(int port, PubSubBenchTraffic wire) throws IOException {
         return new PubSubConnection(port, wire, false);
     }
     /** Its items are messages. */
-    static PubSubConnection subscriber(int port, EncodedPubSubTraffic wire) throws IOException {
+    static PubSubConnection subscriber(int port, PubSubBenchTraffic wire) throws IOException {
         return new PubSubConnection(port, wire, true);
     }
 
@@ -63,8 +63,8 @@ final class PubSubConnection implements Closeable {
             throw new EOFException("the server closed the connection");
         }
         expected.receive(in.flip());
-        for (; answeredInterjections < expected.interjections(); answeredInterjections++) {
-            send(ByteBuffer.wrap(dialect.interjectionAnswer()));
+        for (; answeredInterjections < expected.pingCount(); answeredInterjections++) {
+            send(ByteBuffer.wrap(dialect.pingReply()));
         }
         return expected.items();
     }

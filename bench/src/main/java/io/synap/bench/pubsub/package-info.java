@@ -1,6 +1,6 @@
 /**
- * The load for pub/sub: one publisher and several subscribers, for all servers. Reading order: {@code PubSubTopology},
- * {@code PubSubDialect}, {@code FanoutLoadGenerator}.
+ * The load for pub/sub: one publisher and several subscribers, for all servers. Reading order: {@code PubSubBenchTopology},
+ * {@code PubSubBenchProtocol}, {@code FanoutLoadGenerator}.
  */
 @NullMarked
 package io.synap.bench.pubsub;

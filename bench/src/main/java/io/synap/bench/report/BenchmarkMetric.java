@@ -16,9 +16,9 @@ public record BenchmarkMetric(
         MetricDirection better,
         PerformanceTarget target,
         boolean guarded,
-        SampleSeries ours,
+        BenchSamples ours,
         String peer,
-        SampleSeries theirs) {
+        BenchSamples theirs) {
 
     /** The result of comparing a metric with its target. */
     public enum Mark {

@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 
 /** The results of several suites, and the files that show them. Confined to one thread. */
 public final class BenchmarkReport {
-    private final Map<BenchmarkSuite, SuiteResults> suites = new EnumMap<>(BenchmarkSuite.class);
+    private final Map<BenchmarkSuite, BenchSuiteResults> suites = new EnumMap<>(BenchmarkSuite.class);
 
     /** Rows that were added before are replaced by those of the same name. */
-    public void add(BenchmarkSuite suite, SuiteResults results) throws IOException {
-        SuiteResults earlier = suites.get(suite);
+    public void add(BenchmarkSuite suite, BenchSuiteResults results) throws IOException {
+        BenchSuiteResults earlier = suites.get(suite);
         suites.put(suite, earlier == null ? results : earlier.updatedBy(results));
     }
 
@@ -42,7 +42,7 @@ public final class BenchmarkReport {
     }
 
     public String text() {
-        return suites.values().stream().map(ConsoleTable::render).collect(Collectors.joining("\n"));
+        return suites.values().stream().map(TextResultsWriter::render).collect(Collectors.joining("\n"));
     }
 
     public void writeJson(Path file) throws IOException {

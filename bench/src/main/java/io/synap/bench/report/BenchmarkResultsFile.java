@@ -26,14 +26,14 @@ public final class BenchmarkResultsFile {
 
     private BenchmarkResultsFile() {}
 
-    public static void write(SuiteResults results, Path file) throws IOException {
+    public static void write(BenchSuiteResults results, Path file) throws IOException {
         write(tree(results), file);
     }
 
     /** The file has the rows of all suites, each with the name of its suite. */
-    static void write(Map<BenchmarkSuite, SuiteResults> suites, Path file) throws IOException {
-        SuiteResults first = suites.values().iterator().next();
-        ObjectNode root = tree(new SuiteResults(first.machine(), first.command(), List.of()));
+    static void write(Map<BenchmarkSuite, BenchSuiteResults> suites, Path file) throws IOException {
+        BenchSuiteResults first = suites.values().iterator().next();
+        ObjectNode root = tree(new BenchSuiteResults(first.machine(), first.command(), List.of()));
         ObjectNode runs = root.putObject("suites");
         suites.forEach((suite, results) -> {
             runs.putObject(suite.id())
@@ -44,7 +44,7 @@ public final class BenchmarkResultsFile {
         write(root, file);
     }
 
-    private static ObjectNode tree(SuiteResults results) {
+    private static ObjectNode tree(BenchSuiteResults results) {
         ObjectNode root = JSON.createObjectNode();
         root.put("format", FORMAT);
         root.put("command", results.command());
@@ -59,15 +59,15 @@ public final class BenchmarkResultsFile {
     }
 
     /** The rows of all suites in the file. */
-    public static SuiteResults read(Path file) throws IOException {
+    public static BenchSuiteResults read(Path file) throws IOException {
         JsonNode root = open(file);
         return results(root, root.path("rows"), _ -> true);
     }
 
     /** Older files have one suite, which only their command names. */
-    static Map<BenchmarkSuite, SuiteResults> readSuites(Path file) throws IOException {
+    static Map<BenchmarkSuite, BenchSuiteResults> readSuites(Path file) throws IOException {
         JsonNode root = open(file);
-        Map<BenchmarkSuite, SuiteResults> suites = new LinkedHashMap<>();
+        Map<BenchmarkSuite, BenchSuiteResults> suites = new LinkedHashMap<>();
         List<String> command = List.of(root.path("command").asText().split(" ", -1));
         for (BenchmarkSuite suite : BenchmarkSuite.values()) {
             if (root.path("suites").has(suite.id())) {
@@ -100,56 +100,57 @@ public final class BenchmarkResultsFile {
         return root;
     }
 
-    private static SuiteResults results(JsonNode run, JsonNode all, Predicate<JsonNode> wanted) throws IOException {
-        List<BenchmarkRowResult> rows = new ArrayList<>();
+    private static BenchSuiteResults results(JsonNode run, JsonNode all, Predicate<JsonNode> wanted)
+            throws IOException {
+        List<BenchScenarioResult> rows = new ArrayList<>();
         for (JsonNode row : all) {
             if (wanted.test(row)) {
                 rows.add(row(row));
             }
         }
-        return new SuiteResults(
+        return new BenchSuiteResults(
                 JSON.treeToValue(run.path("machine"), MachineInfo.class),
                 run.path("command").asText(),
                 rows);
     }
 
-    private static ObjectNode row(BenchmarkRowResult result) {
+    private static ObjectNode row(BenchScenarioResult result) {
         ObjectNode node = JSON.createObjectNode().put("row", result.row());
         switch (result) {
-            case BenchmarkRowResult.Measured(
+            case BenchScenarioResult.Measured(
                     String _,
-                    List<BenchmarkMetric> figures,
+                    List<BenchmarkMetric> metrics,
                     List<String> notes,
                     List<LineChartData> curves,
                     List<ResourceFootprint> footprints) -> {
                 ArrayNode list = node.putArray("figures");
-                figures.forEach(figure -> list.add(figure(figure)));
+                metrics.forEach(metric -> list.add(metric(metric)));
                 ArrayNode texts = node.putArray("notes");
                 notes.forEach(texts::add);
                 node.set("curves", JSON.valueToTree(curves));
                 node.set("footprints", JSON.valueToTree(footprints));
             }
-            case BenchmarkRowResult.Skipped(String _, String reason) -> node.put("skipped", reason);
-            case BenchmarkRowResult.Failed(String _, String reason) -> node.put("failed", reason);
+            case BenchScenarioResult.Skipped(String _, String reason) -> node.put("skipped", reason);
+            case BenchScenarioResult.Failed(String _, String reason) -> node.put("failed", reason);
         }
         return node;
     }
 
-    private static BenchmarkRowResult row(JsonNode node) throws IOException {
+    private static BenchScenarioResult row(JsonNode node) throws IOException {
         String name = node.path("row").asText();
         if (node.has("skipped")) {
-            return new BenchmarkRowResult.Skipped(name, node.path("skipped").asText());
+            return new BenchScenarioResult.Skipped(name, node.path("skipped").asText());
         }
         if (node.has("failed")) {
-            return new BenchmarkRowResult.Failed(name, node.path("failed").asText());
+            return new BenchScenarioResult.Failed(name, node.path("failed").asText());
         }
-        List<BenchmarkMetric> figures = new ArrayList<>();
-        node.path("figures").forEach(figure -> figures.add(figure(figure)));
+        List<BenchmarkMetric> metrics = new ArrayList<>();
+        node.path("figures").forEach(metric -> metrics.add(metric(metric)));
         List<String> notes = new ArrayList<>();
         node.path("notes").forEach(note -> notes.add(note.asText()));
-        return new BenchmarkRowResult.Measured(
+        return new BenchScenarioResult.Measured(
                 name,
-                figures,
+                metrics,
                 notes,
                 list(node.path("curves"), LineChartData.class),
                 list(node.path("footprints"), ResourceFootprint.class));
@@ -163,30 +164,30 @@ public final class BenchmarkResultsFile {
         return items;
     }
 
-    private static ObjectNode figure(BenchmarkMetric figure) {
+    private static ObjectNode metric(BenchmarkMetric metric) {
         ObjectNode node = JSON.createObjectNode()
-                .put("id", figure.id())
-                .put("title", figure.title())
-                .put("unit", figure.unit())
-                .put("better", figure.better().name().toLowerCase(Locale.ROOT))
-                .put("guarded", figure.guarded())
-                .put("peer", figure.peer());
-        switch (figure.target()) {
+                .put("id", metric.id())
+                .put("title", metric.title())
+                .put("unit", metric.unit())
+                .put("better", metric.better().name().toLowerCase(Locale.ROOT))
+                .put("guarded", metric.guarded())
+                .put("peer", metric.peer());
+        switch (metric.target()) {
             case PerformanceTarget.None() -> {}
             case PerformanceTarget.Ratio(double bound) -> node.put("target_ratio", bound);
             case PerformanceTarget.Own(double bound) -> node.put("target", bound);
         }
-        figure.ours().median().ifPresent(median -> node.put("ours", median));
-        figure.theirs().median().ifPresent(median -> node.put("theirs", median));
-        figure.ours().spread().ifPresent(spread -> node.put("ours_spread", spread));
-        figure.theirs().spread().ifPresent(spread -> node.put("theirs_spread", spread));
-        figure.ratio().ifPresent(ratio -> node.put("ratio", ratio));
-        node.set("ours_samples", JSON.valueToTree(figure.ours().samples()));
-        node.set("theirs_samples", JSON.valueToTree(figure.theirs().samples()));
+        metric.ours().median().ifPresent(median -> node.put("ours", median));
+        metric.theirs().median().ifPresent(median -> node.put("theirs", median));
+        metric.ours().spread().ifPresent(spread -> node.put("ours_spread", spread));
+        metric.theirs().spread().ifPresent(spread -> node.put("theirs_spread", spread));
+        metric.ratio().ifPresent(ratio -> node.put("ratio", ratio));
+        node.set("ours_samples", JSON.valueToTree(metric.ours().samples()));
+        node.set("theirs_samples", JSON.valueToTree(metric.theirs().samples()));
         return node;
     }
 
-    private static BenchmarkMetric figure(JsonNode node) {
+    private static BenchmarkMetric metric(JsonNode node) {
         PerformanceTarget target = PerformanceTarget.none();
         if (node.has("target_ratio")) {
             target = new PerformanceTarget.Ratio(node.path("target_ratio").asDouble());
@@ -205,9 +206,9 @@ public final class BenchmarkResultsFile {
                 samples(node.path("theirs_samples")));
     }
 
-    private static SampleSeries samples(JsonNode node) {
+    private static BenchSamples samples(JsonNode node) {
         List<Double> samples = new ArrayList<>();
         node.forEach(sample -> samples.add(sample.asDouble()));
-        return new SampleSeries(samples);
+        return new BenchSamples(samples);
     }
 }

@@ -36,7 +36,7 @@ final class HtmlResultsWriter {
 
     private HtmlResultsWriter() {}
 
-    static String render(Map<BenchmarkSuite, SuiteResults> suites) {
+    static String render(Map<BenchmarkSuite, BenchSuiteResults> suites) {
         StringBuilder html = new StringBuilder(HEAD).append("<nav><ul>\n");
         suites.forEach((suite, results) ->
                 html.append("<li><a href=\"#%s\">%s</a>: %s\n".formatted(suite.id(), suite.id(), summary(results))));
@@ -45,19 +45,19 @@ final class HtmlResultsWriter {
         return html.append("</html>\n").toString();
     }
 
-    private static String summary(SuiteResults results) {
-        long met = results.figures()
-                .filter(figure -> figure.mark() == BenchmarkMetric.Mark.PASS)
+    private static String summary(BenchSuiteResults results) {
+        long met = results.metrics()
+                .filter(metric -> metric.mark() == BenchmarkMetric.Mark.PASS)
                 .count();
-        long missed = results.figures()
-                .filter(figure -> figure.mark() == BenchmarkMetric.Mark.MISS)
+        long missed = results.metrics()
+                .filter(metric -> metric.mark() == BenchmarkMetric.Mark.MISS)
                 .count();
-        return results.figures().count() + " figures"
+        return results.metrics().count() + " figures"
                 + (met + missed == 0 ? "" : ", " + met + " of " + (met + missed) + " targets met")
                 + (results.failed() ? ", <span class=\"failed\">with failed rows</span>" : "");
     }
 
-    private static void suite(StringBuilder html, BenchmarkSuite suite, SuiteResults results) {
+    private static void suite(StringBuilder html, BenchmarkSuite suite, BenchSuiteResults results) {
         html.append("<h2 id=\"%s\">%s</h2>\n".formatted(suite.id(), escape(suite.heading())));
         html.append("<p>%s, measured with <code>%s</code>.\n"
                 .formatted(escape(results.subject()), escape(results.command())));
@@ -67,15 +67,15 @@ final class HtmlResultsWriter {
         if (SvgBarChart.hasBars(results)) {
             html.append(SvgBarChart.render(results));
         }
-        for (BenchmarkRowResult row : results.rows()) {
+        for (BenchScenarioResult row : results.rows()) {
             html.append("<h3>").append(escape(row.row())).append("</h3>\n");
             switch (row) {
-                case BenchmarkRowResult.Measured measured -> measured(html, ResultColumns.of(results), measured);
-                case BenchmarkRowResult.Skipped skipped ->
+                case BenchScenarioResult.Measured measured -> measured(html, BenchResultColumns.of(results), measured);
+                case BenchScenarioResult.Skipped skipped ->
                     html.append("<p class=\"note\">Skipped: ")
                             .append(escape(skipped.reason()))
                             .append(".</p>\n");
-                case BenchmarkRowResult.Failed failed ->
+                case BenchScenarioResult.Failed failed ->
                     html.append("<pre class=\"failed\">Failed: ")
                             .append(escape(failed.reason()))
                             .append("</pre>\n");
@@ -86,7 +86,7 @@ final class HtmlResultsWriter {
                 .append("</ul></details>\n");
     }
 
-    private static void measured(StringBuilder html, ResultColumns columns, BenchmarkRowResult.Measured row) {
+    private static void measured(StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
         table(html, columns.table(row.figures()));
         row.notes()
                 .forEach(note ->
@@ -94,13 +94,13 @@ final class HtmlResultsWriter {
         for (LineChartData curve : row.curves()) {
             table(
                     html.append(SvgLineChart.render(curve)).append("<details><summary>Points</summary>"),
-                    ResultTable.of(curve));
+                    BenchResultTable.of(curve));
             html.append("</details>\n");
         }
-        table(html, ResultTable.of(row.footprints()));
+        table(html, BenchResultTable.of(row.footprints()));
     }
 
-    private static void table(StringBuilder html, ResultTable table) {
+    private static void table(StringBuilder html, BenchResultTable table) {
         if (!table.lines().isEmpty()) {
             line(html.append("<div class=\"table\"><table>\n"), "th", table, table.header());
             table.lines().forEach(cells -> line(html, "td", table, cells));
@@ -108,7 +108,7 @@ final class HtmlResultsWriter {
         }
     }
 
-    private static void line(StringBuilder html, String tag, ResultTable table, List<String> cells) {
+    private static void line(StringBuilder html, String tag, BenchResultTable table, List<String> cells) {
         html.append(cells.getLast().equals(BenchmarkMetric.Mark.MISS.sign()) ? "<tr class=\"miss\">" : "<tr>");
         for (int i = 0; i < cells.size(); i++) {
             html.append('<')

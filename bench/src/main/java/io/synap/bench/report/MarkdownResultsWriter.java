@@ -19,8 +19,8 @@ public final class MarkdownResultsWriter {
     private MarkdownResultsWriter() {}
 
     /** @param chartFile the name of the chart of ratios; see {@link #charts} */
-    public static String render(BenchmarkSuite suite, SuiteResults results, String chartFile) {
-        ResultColumns columns = ResultColumns.of(results);
+    public static String render(BenchmarkSuite suite, BenchSuiteResults results, String chartFile) {
+        BenchResultColumns columns = BenchResultColumns.of(results);
         StringBuilder text = new StringBuilder("# ").append(suite.heading()).append("\n\n");
         text.append(escape(results.subject()))
                 .append(", measured with `")
@@ -32,10 +32,10 @@ public final class MarkdownResultsWriter {
                     .append(chartFile)
                     .append(")\n\n");
         }
-        for (BenchmarkRowResult row : results.rows()) {
+        for (BenchScenarioResult row : results.rows()) {
             text.append("## ").append(escape(row.row())).append("\n\n");
             switch (row) {
-                case BenchmarkRowResult.Measured measured -> {
+                case BenchScenarioResult.Measured measured -> {
                     table(text, columns.table(measured.figures()));
                     measured.notes()
                             .forEach(note ->
@@ -43,13 +43,13 @@ public final class MarkdownResultsWriter {
                     text.append(measured.notes().isEmpty() ? "" : "\n");
                     for (LineChartData curve : measured.curves()) {
                         text.append("![%s](%s)\n\n".formatted(escape(curve.title()), file(chartFile, curve)));
-                        table(text, ResultTable.of(curve));
+                        table(text, BenchResultTable.of(curve));
                     }
-                    table(text, ResultTable.of(measured.footprints()));
+                    table(text, BenchResultTable.of(measured.footprints()));
                 }
-                case BenchmarkRowResult.Skipped skipped ->
+                case BenchScenarioResult.Skipped skipped ->
                     text.append("Skipped: ").append(escape(skipped.reason())).append(".\n\n");
-                case BenchmarkRowResult.Failed failed ->
+                case BenchScenarioResult.Failed failed ->
                     text.append("Failed: ").append(escape(failed.reason())).append(".\n\n");
             }
         }
@@ -60,7 +60,7 @@ public final class MarkdownResultsWriter {
     }
 
     /** The pictures that the document shows, by the names of their files. */
-    static Map<String, String> charts(SuiteResults results, String chartFile) {
+    static Map<String, String> charts(BenchSuiteResults results, String chartFile) {
         Map<String, String> charts = new LinkedHashMap<>();
         if (SvgBarChart.hasBars(results)) {
             charts.put(chartFile, SvgBarChart.render(results));
@@ -73,7 +73,7 @@ public final class MarkdownResultsWriter {
         return chartFile.replaceFirst("\\.svg$", "") + "-" + curve.id().replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
     }
 
-    private static void table(StringBuilder text, ResultTable table) {
+    private static void table(StringBuilder text, BenchResultTable table) {
         if (!table.lines().isEmpty()) {
             line(text, table.header());
             text.append("|---".repeat(table.textColumns()))

@@ -35,20 +35,20 @@ public final class SvgBarChart {
 
     private SvgBarChart() {}
 
-    static boolean hasBars(SuiteResults results) {
+    static boolean hasBars(BenchSuiteResults results) {
         return !withRatio(results, ".throughput").isEmpty()
                 || !withRatio(results, ".cpu").isEmpty();
     }
 
-    public static String render(SuiteResults results) {
+    public static String render(BenchSuiteResults results) {
         List<BenchmarkMetric> speeds = withRatio(results, ".throughput");
         List<BenchmarkMetric> costs = withRatio(results, ".cpu");
-        ResultColumns columns = ResultColumns.of(results);
+        BenchResultColumns columns = BenchResultColumns.of(results);
         String peer = columns.onlyPeer().orElse("each peer");
         int left = 2 * MARGIN
                 + LETTER_WIDTH
                         * Stream.concat(speeds.stream(), costs.stream())
-                                .mapToInt(figure -> columns.title(figure).length())
+                                .mapToInt(metric -> columns.title(metric).length())
                                 .max()
                                 .orElse(0);
         int width = left + BAR_WIDTH_MAX + VALUE_WIDTH;
@@ -76,15 +76,15 @@ public final class SvgBarChart {
         return svg.append("</svg>\n").toString();
     }
 
-    private static List<BenchmarkMetric> withRatio(SuiteResults results, String ending) {
-        return results.figures()
-                .filter(figure -> figure.id().endsWith(ending))
-                .filter(figure -> figure.ratio().isPresent())
+    private static List<BenchmarkMetric> withRatio(BenchSuiteResults results, String ending) {
+        return results.metrics()
+                .filter(metric -> metric.id().endsWith(ending))
+                .filter(metric -> metric.ratio().isPresent())
                 .toList();
     }
 
-    private static int panelHeight(List<BenchmarkMetric> figures) {
-        return figures.isEmpty() ? 0 : PANEL_HEAD + figures.size() * BAR_STEP + MARGIN;
+    private static int panelHeight(List<BenchmarkMetric> metrics) {
+        return metrics.isEmpty() ? 0 : PANEL_HEAD + metrics.size() * BAR_STEP + MARGIN;
     }
 
     private static void panel(
@@ -93,19 +93,19 @@ public final class SvgBarChart {
             int top,
             String title,
             String kind,
-            ResultColumns columns,
-            List<BenchmarkMetric> figures) {
-        if (figures.isEmpty()) {
+            BenchResultColumns columns,
+            List<BenchmarkMetric> metrics) {
+        if (metrics.isEmpty()) {
             return;
         }
         double largest = Math.max(
                 1,
-                figures.stream().mapToDouble(figure -> ratio(figure, 1)).max().orElse(1));
+                metrics.stream().mapToDouble(metric -> ratio(metric, 1)).max().orElse(1));
         double scale = BAR_WIDTH_MAX / largest;
         append(svg, "  <text class=\"title\" x=\"%d\" y=\"%d\">%s</text>\n", MARGIN, top + 28, escape(title));
         int y = top + PANEL_HEAD;
-        for (BenchmarkMetric figure : figures) {
-            bar(svg, left, y, kind, columns.title(figure), figure, scale);
+        for (BenchmarkMetric metric : metrics) {
+            bar(svg, left, y, kind, columns.title(metric), metric, scale);
             y += BAR_STEP;
         }
         double peer = left + scale;
@@ -119,8 +119,8 @@ public final class SvgBarChart {
     }
 
     private static void bar(
-            StringBuilder svg, int left, int y, String kind, String label, BenchmarkMetric figure, double scale) {
-        double ratio = figure.ratio().orElse(0);
+            StringBuilder svg, int left, int y, String kind, String label, BenchmarkMetric metric, double scale) {
+        double ratio = metric.ratio().orElse(0);
         int baseline = y + BAR_HEIGHT - 4;
         append(svg, "  <text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>\n", left - 10, baseline, escape(label));
         append(
@@ -134,23 +134,23 @@ public final class SvgBarChart {
         append(
                 svg,
                 "  <text x=\"%.1f\" y=\"%d\">%s</text>\n",
-                left + ratio(figure, 1) * scale + 8,
+                left + ratio(metric, 1) * scale + 8,
                 baseline,
-                NumberFormatter.showRatio(figure.ratio()));
+                NumberFormatter.showRatio(metric.ratio()));
         append(
                 svg,
                 "  <path class=\"spread\" d=\"M%.1f %dH%.1f\"/>\n",
-                left + ratio(figure, 0) * scale,
+                left + ratio(metric, 0) * scale,
                 y + BAR_HEIGHT / 2,
-                left + ratio(figure, 1) * scale);
+                left + ratio(metric, 1) * scale);
     }
 
     /** The smallest ratio of any two rounds for the fraction 0, and the greatest for 1. */
-    private static double ratio(BenchmarkMetric figure, double fraction) {
-        double theirs = figure.theirs().quantile(1 - fraction).orElse(0);
+    private static double ratio(BenchmarkMetric metric, double fraction) {
+        double theirs = metric.theirs().quantile(1 - fraction).orElse(0);
         return theirs == 0
-                ? figure.ratio().orElse(0)
-                : figure.ours().quantile(fraction).orElse(0) / theirs;
+                ? metric.ratio().orElse(0)
+                : metric.ours().quantile(fraction).orElse(0) / theirs;
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal

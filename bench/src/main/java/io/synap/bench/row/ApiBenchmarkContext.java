@@ -1,14 +1,14 @@
 package io.synap.bench.row;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.LoadThreads;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.BenchSamples;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public final class ApiBenchmarkContext {
     static final int SENDERS = 4;
 
     private static final Duration SLICE = Duration.ofMillis(150);
-    private static final Duration LOOK = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration STALL_MAX = Duration.ofSeconds(60);
 
     /** Something to time. */
@@ -43,7 +43,7 @@ public final class ApiBenchmarkContext {
         long read() throws IOException;
     }
 
-    private final BenchmarkEnvironment stage;
+    private final BenchmarkEnvironment env;
     private final BenchServer server;
     private final BenchHttpClient api;
 
@@ -52,22 +52,22 @@ public final class ApiBenchmarkContext {
         void run(ApiBenchmarkContext run) throws IOException, InterruptedException;
     }
 
-    private ApiBenchmarkContext(BenchmarkEnvironment stage, BenchServer server) {
-        this.stage = stage;
+    private ApiBenchmarkContext(BenchmarkEnvironment env, BenchServer server) {
+        this.env = env;
         this.server = server;
         api = new BenchHttpClient(server.httpPort());
     }
 
     /** A row that starts Synap alone, with persistence, and runs the script. */
-    public static BenchmarkRow row(Script script) {
-        return stage -> {
-            stage.assumeStartable();
-            script.run(new ApiBenchmarkContext(stage, stage.startOurs(PersistenceMode.EVERYSEC)));
+    public static BenchmarkScenario row(Script script) {
+        return env -> {
+            env.assumeStartable();
+            script.run(new ApiBenchmarkContext(env, env.startOurs(BenchPersistenceMode.EVERYSEC)));
         };
     }
 
-    BenchmarkEnvironment stage() {
-        return stage;
+    BenchmarkEnvironment env() {
+        return env;
     }
 
     BenchServer server() {
@@ -79,12 +79,12 @@ public final class ApiBenchmarkContext {
     }
 
     int rounds() {
-        return stage.rounds();
+        return env.rounds();
     }
 
     /** This much work, or less in a quick run. */
     int count(int full) {
-        return (int) stage.settings().count(full);
+        return (int) env.settings().count(full);
     }
 
     /** Creates a project, and returns its path. */
@@ -95,9 +95,9 @@ public final class ApiBenchmarkContext {
 
     /** Adds a sample. The guard leaves out times, which vary much. */
     void add(String id, String title, String unit, double value) {
-        SampleCollector metric = stage.own(id, title, unit);
+        BenchSampleCollector metric = env.own(id, title, unit);
         (unit.equals("ms") ? metric.unguarded() : metric).add(value);
-        stage.say("%s: %,.2f %s", title, value, unit);
+        env.say("%s: %,.2f %s", title, value, unit);
     }
 
     CpuStopwatch stopwatch() throws IOException {
@@ -115,7 +115,7 @@ public final class ApiBenchmarkContext {
                 millis.add((System.nanoTime() - start) / 1e6);
             } while (System.nanoTime() - begin < SLICE.toNanos());
             if (round >= 0) {
-                add(id, title, "ms", new SampleSeries(millis).median().orElseThrow());
+                add(id, title, "ms", new BenchSamples(millis).median().orElseThrow());
             }
         }
     }
@@ -155,7 +155,7 @@ public final class ApiBenchmarkContext {
             require(
                     now < wanted && System.nanoTime() - changed < STALL_MAX.toNanos(),
                     "the server has %d %s, expected %d".formatted(now, what, wanted));
-            LockSupport.parkNanos(LOOK.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 

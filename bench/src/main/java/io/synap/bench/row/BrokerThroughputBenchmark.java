@@ -1,12 +1,12 @@
 package io.synap.bench.row;
 
-import io.synap.bench.broker.BrokerClient;
+import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.BrokerDestination;
 import io.synap.bench.broker.BrokerLoadGenerator;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkTarget;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,7 +17,7 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /** Queues or streams: throughput, latency of confirms, and the server's CPU time. Confined to the measuring thread. */
-public final class BrokerThroughputBenchmark implements BenchmarkRow {
+public final class BrokerThroughputBenchmark implements BenchmarkScenario {
     private static final double NANOS_PER_MILLI = 1e6;
     /** The time that connections need to warm up. */
     private static final Duration LEAD = Duration.ofMillis(300);
@@ -32,68 +32,68 @@ public final class BrokerThroughputBenchmark implements BenchmarkRow {
     public record Spec(
             String title,
             String item,
-            PersistenceMode persistence,
+            BenchPersistenceMode persistence,
             int publishers,
             int takers,
             int batch,
             long preload) {
         public static final Spec QUEUE =
-                new Spec("publish, receive, ack", "msg", PersistenceMode.EVERYSEC, 8, 8, 32, 0);
+                new Spec("publish, receive, ack", "msg", BenchPersistenceMode.EVERYSEC, 8, 8, 32, 0);
         public static final Spec SYNCED_PUBLISH =
-                new Spec("publish, always", "msg", PersistenceMode.ALWAYS, 50, 0, 1, 0);
+                new Spec("publish, always", "msg", BenchPersistenceMode.ALWAYS, 50, 0, 1, 0);
         public static final Spec APPEND =
-                new Spec("append, pipeline 16, everysec", "event", PersistenceMode.EVERYSEC, 8, 0, 16, 0);
+                new Spec("append, pipeline 16, everysec", "event", BenchPersistenceMode.EVERYSEC, 8, 0, 16, 0);
         public static final Spec READ =
-                new Spec("read, batches of 100", "event", PersistenceMode.EVERYSEC, 0, 8, 100, 200_000);
-        public static final Spec SET = new Spec("SET, one at a time", "op", PersistenceMode.EVERYSEC, 50, 0, 1, 0);
+                new Spec("read, batches of 100", "event", BenchPersistenceMode.EVERYSEC, 0, 8, 100, 200_000);
+        public static final Spec SET = new Spec("SET, one at a time", "op", BenchPersistenceMode.EVERYSEC, 50, 0, 1, 0);
     }
 
     private final Spec spec;
     private final Map<String, Long> held = new HashMap<>();
     private final String id;
-    private final List<BenchmarkTarget<BrokerClient>> targets;
+    private final List<BenchmarkTarget<BrokerBenchClient>> targets;
     private final GeneratorCosts generator = new GeneratorCosts();
 
     /** @param id the start of the ids of its metrics, as {@code SUITE.ROW} */
-    public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerClient>> targets) {
+    public BrokerThroughputBenchmark(String id, Spec spec, List<BenchmarkTarget<BrokerBenchClient>> targets) {
         this.id = id;
         this.spec = spec;
         this.targets = targets;
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.startTargets(targets, spec.persistence());
-        for (BenchmarkTarget<BrokerClient> target : stage.targetTurns(0, targets)) {
-            BrokerDestination destination = destination(stage, target).create();
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.startTargets(targets, spec.persistence());
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
+            BrokerDestination destination = destination(env, target).create();
             held.put(target.name(), spec.preload());
             if (spec.preload() > 0) {
                 // In batches of the size that is read, because Kafka returns only whole batches.
                 destination.fill(spec.preload(), spec.batch());
                 destination.requireHeld(spec.preload());
             }
-            stage.say("warming %s", target.name());
-            var _ = flow(stage, target, stage.warmUp(target.source()));
+            env.say("warming %s", target.name());
+            var _ = flow(env, target, env.warmUp(target.source()));
         }
-        for (int round = 0; round < stage.rounds(); round++) {
-            for (BenchmarkTarget<BrokerClient> target : stage.targetTurns(round, targets)) {
-                keep(stage, target.name(), flow(stage, target, stage.settings().steady()));
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+                keep(env, target.name(), flow(env, target, env.settings().steady()));
             }
         }
-        stage.note(
+        env.note(
                 "%d publishers and %d takers; µs of the generator's CPU/%s: %s",
                 spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::least));
     }
 
-    private BrokerDestination destination(BenchmarkEnvironment stage, BenchmarkTarget<BrokerClient> target) {
+    private BrokerDestination destination(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target) {
         String name = id.substring(id.indexOf('.') + 1) + '-' + target.id();
-        return new BrokerDestination(target.client(), stage.server(target).port(), name);
+        return new BrokerDestination(target.client(), env.server(target).port(), name);
     }
 
     private BrokerLoadGenerator.Outcome flow(
-            BenchmarkEnvironment stage, BenchmarkTarget<BrokerClient> target, Duration measured)
+            BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, Duration measured)
             throws IOException, InterruptedException {
-        BrokerDestination to = destination(stage, target);
+        BrokerDestination to = destination(env, target);
         long backlogMax = 8L * spec.batch() * Math.max(spec.publishers(), spec.takers());
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(
                 spec.publishers(), spec.takers(), spec.batch(), backlogMax, LEAD, measured);
@@ -101,7 +101,7 @@ public final class BrokerThroughputBenchmark implements BenchmarkRow {
                         plan,
                         () -> to.client().publisher(to.port(), to.name()),
                         () -> to.client().taker(to.port(), to.name(), spec.batch()),
-                        stage.server(target)::cpuMicros)
+                        env.server(target)::cpuMicros)
                 .run();
         // Events that are only read stay.
         long removed = spec.publishers() > 0 ? outcome.taken() : 0;
@@ -109,10 +109,10 @@ public final class BrokerThroughputBenchmark implements BenchmarkRow {
         return outcome;
     }
 
-    private void keep(BenchmarkEnvironment stage, String name, BrokerLoadGenerator.Outcome outcome) {
+    private void keep(BenchmarkEnvironment env, String name, BrokerLoadGenerator.Outcome outcome) {
         OperationCost cost = outcome.cost();
-        stage.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s").add(name, cost.perSecond());
-        stage.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
+        env.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s").add(name, cost.perSecond());
+        env.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
         generator.add(name, cost.generatorMicros());
         Histogram confirms = outcome.confirmNanos();
         String confirmed = "";
@@ -120,11 +120,11 @@ public final class BrokerThroughputBenchmark implements BenchmarkRow {
             String title = spec.batch() == 1 ? "confirm" : "confirm of " + spec.batch();
             double p50 = confirms.getValueAtPercentile(50) / NANOS_PER_MILLI;
             double p99 = confirms.getValueAtPercentile(99) / NANOS_PER_MILLI;
-            stage.versusPeers(id + ".confirm.p50", title + ", p50", "ms").add(name, p50);
-            stage.versusPeers(id + ".confirm.p99", title + ", p99", "ms").add(name, p99);
+            env.versusPeers(id + ".confirm.p50", title + ", p50", "ms").add(name, p50);
+            env.versusPeers(id + ".confirm.p99", title + ", p99", "ms").add(name, p99);
             confirmed = String.format(Locale.ROOT, ", confirm p99 %.2f ms", p99);
         }
-        stage.say(
+        env.say(
                 "%-16s %,9.0f %s/s, %.2f µs CPU%s; generator %.2f µs CPU",
                 name, cost.perSecond(), spec.item(), cost.serverMicros(), confirmed, cost.generatorMicros());
     }

@@ -1,22 +1,22 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.RedisBenchmarkRunner;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.util.List;
 
 /** Pipelines of SET and GET at the leader of a cluster, compared with a single server. Confined to the measuring thread. */
-public final class ClusterKvBenchmark implements BenchmarkRow {
+public final class ClusterKvBenchmark implements BenchmarkScenario {
     private static final String SINGLE = "single server";
     private static final String WRITES_P99 = "cluster.keys.writes.p99";
     private static final double NANOS_PER_MILLI = 1e6;
@@ -33,32 +33,32 @@ public final class ClusterKvBenchmark implements BenchmarkRow {
             new Work("cluster.keys.mixed", "GET beside 10,000 SET/s", "GET", 3_000_000, true));
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeInstalled(RedisBenchmark.PROGRAM);
-        List<BenchServer> both = stage.start(PersistenceMode.EVERYSEC);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
+        List<BenchServer> both = env.start(BenchPersistenceMode.EVERYSEC);
         for (BenchServer server : both) {
-            ClosedLoopGenerator.load(server.port(), 0, RedisBenchmark.KEY_SPACE, CONNECTIONS);
-            BenchmarkSanityChecks.requireLoaded(server, RedisBenchmark.KEY_SPACE);
+            ClosedLoopGenerator.load(server.port(), 0, RedisBenchmarkRunner.KEY_SPACE, CONNECTIONS);
+            BenchmarkSanityChecks.requireLoaded(server, RedisBenchmarkRunner.KEY_SPACE);
         }
         for (int i = 0; i < both.size(); i++) {
-            stage.say("warming %s", i == 0 ? SynapLauncher.NAME : SINGLE);
+            env.say("warming %s", i == 0 ? SynapLauncher.NAME : SINGLE);
             var _ = writes(both.get(i))
-                    .run(MeasurementWindow.of(stage.warmUp(stage.sources().get(i))));
+                    .run(MeasurementWindow.of(env.warmUp(env.sources().get(i))));
         }
         // The first round only warms up.
-        for (int round = 0; round <= stage.rounds(); round++) {
+        for (int round = 0; round <= env.rounds(); round++) {
             for (Work work : WORKS) {
-                for (BenchServer server : stage.turns(round, both)) {
-                    run(stage, server, server.equals(both.getFirst()) ? SynapLauncher.NAME : SINGLE, work, round > 0);
+                for (BenchServer server : env.turns(round, both)) {
+                    run(env, server, server.equals(both.getFirst()) ? SynapLauncher.NAME : SINGLE, work, round > 0);
                 }
             }
         }
     }
 
-    private static void run(BenchmarkEnvironment stage, BenchServer server, String name, Work work, boolean kept)
+    private static void run(BenchmarkEnvironment env, BenchServer server, String name, Work work, boolean kept)
             throws IOException {
-        long count = stage.settings().count(work.count());
-        RedisBenchmark driver = stage.redisBenchmark();
+        long count = env.settings().count(work.count());
+        RedisBenchmarkRunner driver = env.redisBenchmark();
         BackgroundTaskTimer<OperationCost> window = new BackgroundTaskTimer<>(
                 "measuring " + work.title(),
                 () -> driver.cost(server.port(), work.operation(), PIPELINE, count, server::cpuMicros));
@@ -70,17 +70,17 @@ public final class ClusterKvBenchmark implements BenchmarkRow {
         }
         OperationCost cost = window.result();
         if (kept) {
-            stage.versusPeers(work.id() + ".throughput", work.title(), "op/s").add(name, cost.perSecond());
-            stage.versusPeers(work.id() + ".cpu", work.title(), "µs CPU/op").add(name, cost.serverMicros());
+            env.versusPeers(work.id() + ".throughput", work.title(), "op/s").add(name, cost.perSecond());
+            env.versusPeers(work.id() + ".cpu", work.title(), "µs CPU/op").add(name, cost.serverMicros());
             if (work.besideWrites()) {
-                stage.versusPeers(WRITES_P99, "those SETs, p99", "ms").add(name, writesP99);
+                env.versusPeers(WRITES_P99, "those SETs, p99", "ms").add(name, writesP99);
             }
         }
-        stage.say("%-13s %s: %,.0f/s", name, work.title(), cost.perSecond());
+        env.say("%-13s %s: %,.0f/s", name, work.title(), cost.perSecond());
     }
 
     private static OpenLoopGenerator writes(BenchServer server) {
         return new OpenLoopGenerator(new OpenLoopGenerator.Plan(
-                server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100));
+                server.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmarkRunner.KEY_SPACE, 100));
     }
 }

@@ -1,19 +1,19 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.BufferedConnection;
-import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RedisBenchmarkRunner;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
 /** Throughput and CPU time of collections and scripts, and the memory of many small collections. Confined to the measuring thread. */
-public final class CollectionsBenchmark implements BenchmarkRow {
+public final class CollectionsBenchmark implements BenchmarkScenario {
     private static final int PIPELINE = 16;
     private static final long COUNT = 1_000_000;
     /** All servers get the same number, so that their collections have the same size. */
@@ -38,55 +38,55 @@ public final class CollectionsBenchmark implements BenchmarkRow {
             "RPUSH list:# red# green# blue# black# white#");
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeInstalled(RedisBenchmark.PROGRAM);
-        List<BenchServer> servers = stage.start(PersistenceMode.NONE);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
+        List<BenchServer> servers = env.start(BenchPersistenceMode.NONE);
         // The commands share code, which is compiled again when another one first uses it.
         for (List<String> command : COMMANDS) {
-            for (BenchServer server : stage.turns(0, servers)) {
-                var _ = run(stage, server, command);
+            for (BenchServer server : env.turns(0, servers)) {
+                var _ = run(env, server, command);
             }
         }
         for (List<String> command : COMMANDS) {
             String id = "collections." + command.getFirst().toLowerCase(Locale.ROOT);
             // The first round is not counted either.
-            for (int round = 0; round <= stage.rounds(); round++) {
-                for (BenchServer server : stage.turns(round, servers)) {
-                    RedisBenchmarkRun run = run(stage, server, command);
+            for (int round = 0; round <= env.rounds(); round++) {
+                for (BenchServer server : env.turns(round, servers)) {
+                    RedisBenchmarkRun run = run(env, server, command);
                     if (round > 0) {
-                        run.keep(stage, server, id, command.getFirst() + ", pipeline " + PIPELINE);
+                        run.keep(env, server, id, command.getFirst() + ", pipeline " + PIPELINE);
                     }
                 }
             }
         }
-        stage.stopAll();
-        memory(stage, stage.start(PersistenceMode.NONE));
+        env.stopAll();
+        memory(env, env.start(BenchPersistenceMode.NONE));
     }
 
-    private static void memory(BenchmarkEnvironment stage, List<BenchServer> servers) throws IOException {
-        long count = stage.settings().count(COUNT);
+    private static void memory(BenchmarkEnvironment env, List<BenchServer> servers) throws IOException {
+        long count = env.settings().count(COUNT);
         for (String command : SMALL) {
             String type = command.substring(command.indexOf(' ') + 1, command.indexOf(':'));
             String title = String.format(Locale.ROOT, "growth by %,d keys of the type %s", count, type);
-            for (BenchServer server : stage.turns(0, servers)) {
+            for (BenchServer server : env.turns(0, servers)) {
                 long before = server.residentKib();
                 fill(server, command, count);
-                stage.versusRedis("collections.memory." + type, title, "MiB")
+                env.versusRedis("collections.memory." + type, title, "MiB")
                         .add(server.name(), (server.residentKib() - before) / 1024.0);
             }
         }
-        for (BenchServer server : stage.turns(0, servers)) {
-            stage.versusRedis("collections.memory", "resident with all of these", "MiB")
+        for (BenchServer server : env.turns(0, servers)) {
+            env.versusRedis("collections.memory", "resident with all of these", "MiB")
                     .add(server.name(), server.residentKib() / 1024.0);
         }
     }
 
-    private static RedisBenchmarkRun run(BenchmarkEnvironment stage, BenchServer server, List<String> command)
+    private static RedisBenchmarkRun run(BenchmarkEnvironment env, BenchServer server, List<String> command)
             throws IOException, InterruptedException {
-        RedisBenchmark driver = stage.redisBenchmark();
+        RedisBenchmarkRunner driver = env.redisBenchmark();
         return RedisBenchmarkRun.measure(
                 server,
-                stage.settings().count(SLICE_COUNT),
+                env.settings().count(SLICE_COUNT),
                 count -> driver.runCommand(server.port(), command, PIPELINE, count));
     }
 
@@ -97,7 +97,7 @@ public final class CollectionsBenchmark implements BenchmarkRow {
                 for (long key = first; key < first + BATCH; key++) {
                     requests.append(command.replace("#", Long.toString(key))).append("\r\n");
                 }
-                link.send(RespClient.ascii(requests.toString()));
+                link.send(BenchRespClient.ascii(requests.toString()));
                 for (int i = 0; i < BATCH; i++) {
                     String reply = link.line();
                     if (!":5".equals(reply)) {

@@ -1,14 +1,14 @@
 package io.synap.bench.row;
 
 import com.sun.net.httpserver.HttpServer;
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.RedisBenchmarkRunner;
 import io.synap.bench.load.WrkRunner;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.CustomSynapLauncher;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param programs what it needs; with {@code wrk} the load is HTTP, otherwise the Redis protocol in pipelines of 16
  */
 public record FeatureOverheadBenchmark(String name, String title, List<String> programs, Feature feature)
-        implements BenchmarkRow {
+        implements BenchmarkScenario {
     private static final String WRK = "wrk";
     private static final String REDIS_BENCHMARK = "redis-benchmark";
     private static final String PLAIN = "plain Synap";
@@ -48,7 +48,7 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
 
     /** Prepares what the feature needs, and calls {@code trial} once. */
     interface Feature {
-        void with(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException;
+        void with(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException;
     }
 
     /** Measures with these settings and environment of the server, and these options of redis-benchmark. */
@@ -57,11 +57,11 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
                 throws IOException, InterruptedException;
     }
 
-    private static void tls(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
-        Path folder = stage.children().temporaryFolder("synap-bench-tls-");
+    private static void tls(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException {
+        Path folder = env.children().temporaryFolder("synap-bench-tls-");
         String openssl = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 1"
                 + " -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1 -keyout key -out certificate";
-        var _ = stage.children()
+        var _ = env.children()
                 .start(new ProcessBuilder(openssl.split(" ", -1)).directory(folder.toFile()))
                 .awaitSuccess("openssl", Duration.ofMinutes(1));
         String certificate = folder.resolve("certificate").toString();
@@ -71,12 +71,12 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
                 List.of("--tls", "--cacert", certificate));
     }
 
-    private static void auth(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+    private static void auth(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException {
         String key = UUID.randomUUID().toString();
         trial.run(List.of(), Map.of("SYNAP_AUTH_ADMIN_KEY", key), List.of("-a", key));
     }
 
-    private static void rateLimit(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+    private static void rateLimit(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException {
         trial.run(
                 List.of(
                         "rate_limit.enabled=true",
@@ -87,7 +87,7 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
     }
 
     /** The spans go to a collector in this process, which only counts their bytes. */
-    private static void tracing(BenchmarkEnvironment stage, Trial trial) throws IOException, InterruptedException {
+    private static void tracing(BenchmarkEnvironment env, Trial trial) throws IOException, InterruptedException {
         AtomicLong bytes = new AtomicLong();
         HttpServer collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         collector.createContext("/v1/traces", exchange -> {
@@ -113,44 +113,44 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeStartable();
-        programs.forEach(stage::assumeInstalled);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        programs.forEach(env::assumeInstalled);
         String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
-        SampleCollector metric = stage.versusPeers("features." + name + ".cpu", load + title, "µs CPU/op");
-        feature.with(stage, (settings, environment, clientOptions) -> {
+        BenchSampleCollector metric = env.versusPeers("features." + name + ".cpu", load + title, "µs CPU/op");
+        feature.with(env, (settings, environment, clientOptions) -> {
             CustomSynapLauncher variant =
-                    new CustomSynapLauncher(stage.children(), (SynapLauncher) stage.ours(), settings, environment);
-            List<BenchServer> both = stage.start(List.of(variant, stage.ours()), PersistenceMode.NONE);
-            int first = stage.settings().quick() ? -1 : -WARM_ROUNDS;
-            for (int round = first; round < stage.rounds(); round++) {
-                for (BenchServer server : stage.turns(round, both)) {
+                    new CustomSynapLauncher(env.children(), (SynapLauncher) env.ours(), settings, environment);
+            List<BenchServer> both = env.start(List.of(variant, env.ours()), BenchPersistenceMode.NONE);
+            int first = env.settings().quick() ? -1 : -WARM_ROUNDS;
+            for (int round = first; round < env.rounds(); round++) {
+                for (BenchServer server : env.turns(round, both)) {
                     boolean with = server.equals(both.getFirst());
-                    double cpu = cpuMicros(stage, server, with ? clientOptions : List.of(), round == first);
-                    stage.say("%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu);
+                    double cpu = cpuMicros(env, server, with ? clientOptions : List.of(), round == first);
+                    env.say("%s %s: %.3f µs CPU", with ? "with" : "without", title, cpu);
                     if (round >= 0) {
                         metric.add(with ? SynapLauncher.NAME : PLAIN, cpu);
                     }
                 }
             }
             // A server sends its last spans when it stops.
-            stage.stopAll();
+            env.stopAll();
         });
     }
 
-    private double cpuMicros(BenchmarkEnvironment stage, BenchServer server, List<String> clientOptions, boolean empty)
+    private double cpuMicros(BenchmarkEnvironment env, BenchServer server, List<String> clientOptions, boolean empty)
             throws IOException, InterruptedException {
-        int clients = stage.settings().clients();
+        int clients = env.settings().clients();
         if (programs.contains(WRK)) {
             String url = HttpBenchmark.prepare(server, "bench:http");
             long before = server.cpuMicros();
-            long requests = new WrkRunner(stage.children(), clients)
-                    .run(url, empty && !stage.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
+            long requests = new WrkRunner(env.children(), clients)
+                    .run(url, empty && !env.settings().quick() ? HTTP_WARM_UP : Duration.ofSeconds(2))
                     .requests();
             return (double) (server.cpuMicros() - before) / requests;
         }
-        RedisBenchmark driver = new RedisBenchmark(stage.children(), clients, clientOptions);
-        long count = stage.settings().count(COUNT);
+        RedisBenchmarkRunner driver = new RedisBenchmarkRunner(env.children(), clients, clientOptions);
+        long count = env.settings().count(COUNT);
         if (empty) {
             var _ = driver.run(server.port(), "SET", PIPELINE, count);
         }

@@ -1,12 +1,12 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchSampleCollector;
+import io.synap.bench.harness.BenchWorkloadSettings;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkSnapshotTrigger;
 import io.synap.bench.harness.ReplicaUnderTest;
-import io.synap.bench.harness.SampleCollector;
-import io.synap.bench.harness.WorkloadSettings;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The latency of a primary while a replica copies all of its data. Confined to the measuring thread. */
-public final class FullSyncBenchmark implements BenchmarkRow {
+public final class FullSyncBenchmark implements BenchmarkScenario {
     /** @param megabytes 0 if the replica has not shown the size */
     private record Copy(double megabytes, double transferSeconds, double seconds) {}
 
@@ -27,15 +27,15 @@ public final class FullSyncBenchmark implements BenchmarkRow {
     private static final String COPYING = "master_sync_in_progress";
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        WorkloadSettings settings = stage.settings();
-        SampleCollector size =
-                stage.own("replica.sync.size", "size of the copy", "MB").unguarded();
-        SampleCollector snapshot = metric(stage, "snapshot", "snapshot taken in", "s");
-        SampleCollector transfer =
-                stage.own("replica.sync.transfer", "transfer", "MB/s").unguarded();
-        for (BenchServerProvider source : stage.sourceTurns(0)) {
-            BenchServer primary = ReplicaUnderTest.start(stage, List.of(source)).getFirst();
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        BenchWorkloadSettings settings = env.settings();
+        BenchSampleCollector size =
+                env.own("replica.sync.size", "size of the copy", "MB").unguarded();
+        BenchSampleCollector snapshot = metric(env, "snapshot", "snapshot taken in", "s");
+        BenchSampleCollector transfer =
+                env.own("replica.sync.transfer", "transfer", "MB/s").unguarded();
+        for (BenchServerProvider source : env.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(env, List.of(source)).getFirst();
             ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
             OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
                     primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
@@ -43,37 +43,37 @@ public final class FullSyncBenchmark implements BenchmarkRow {
             var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
             BenchmarkSnapshotTrigger.awaitNextSecond(primary);
             snapshot.add(source.name(), BenchmarkSnapshotTrigger.take(primary));
-            for (int round = 0; round < stage.rounds(); round++) {
-                try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
-                    Copy copy = round(stage, primary, replica, plan);
+            for (int round = 0; round < env.rounds(); round++) {
+                try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
+                    Copy copy = round(env, primary, replica, plan);
                     if (copy.megabytes() > 0) {
                         size.add(source.name(), copy.megabytes());
                         transfer.add(source.name(), copy.megabytes() / copy.transferSeconds());
                     }
                 }
             }
-            stage.stopAll();
+            env.stopAll();
         }
     }
 
-    private static SampleCollector metric(BenchmarkEnvironment stage, String id, String title, String unit) {
-        return stage.versusRedis("replica.sync." + id, title, unit).unguarded();
+    private static BenchSampleCollector metric(BenchmarkEnvironment env, String id, String title, String unit) {
+        return env.versusRedis("replica.sync." + id, title, unit).unguarded();
     }
 
     private static Copy round(
-            BenchmarkEnvironment stage, BenchServer primary, ReplicaUnderTest replica, OpenLoopGenerator.Plan plan)
+            BenchmarkEnvironment env, BenchServer primary, ReplicaUnderTest replica, OpenLoopGenerator.Plan plan)
             throws IOException {
-        double steady = p99(plan, MeasurementWindow.of(stage.settings().steady()));
+        double steady = p99(plan, MeasurementWindow.of(env.settings().steady()));
         BackgroundTaskTimer<Copy> window = new BackgroundTaskTimer<>("copying", () -> copy(primary, replica));
         double during = p99(plan, window);
         Copy copy = window.result();
         replica.awaitSameAs(primary);
-        BenchmarkSanityChecks.requireLoaded(replica.server(), stage.settings().keys());
-        metric(stage, "seconds", "replica answers after", "s").add(primary.name(), copy.seconds());
-        metric(stage, "steady", "primary without a copy, p99", "ms").add(primary.name(), steady);
-        metric(stage, "during", "primary during the copy, p99", "ms").add(primary.name(), during);
-        metric(stage, "stretch", "during / without, p99", "×").add(primary.name(), during / steady);
-        stage.say("%s: p99 %.2f ms, %.2f ms during %s", primary.name(), steady, during, copy);
+        BenchmarkSanityChecks.requireLoaded(replica.server(), env.settings().keys());
+        metric(env, "seconds", "replica answers after", "s").add(primary.name(), copy.seconds());
+        metric(env, "steady", "primary without a copy, p99", "ms").add(primary.name(), steady);
+        metric(env, "during", "primary during the copy, p99", "ms").add(primary.name(), during);
+        metric(env, "stretch", "during / without, p99", "×").add(primary.name(), during / steady);
+        env.say("%s: p99 %.2f ms, %.2f ms during %s", primary.name(), steady, during, copy);
         return copy;
     }
 

@@ -1,6 +1,6 @@
 package io.synap.bench.row;
 
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.BenchSamples;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,7 +19,7 @@ final class GeneratorCosts {
     }
 
     double median(String server) {
-        return new SampleSeries(byServer.getOrDefault(server, List.of()))
+        return new BenchSamples(byServer.getOrDefault(server, List.of()))
                 .median()
                 .orElseThrow();
     }

@@ -1,14 +1,14 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RedisBenchmarkRunner;
 import io.synap.bench.load.WrkRunner;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MeasurementException;
@@ -21,7 +21,7 @@ import java.util.Locale;
  * GET and PUT over HTTP, measured with wrk. Redis has no HTTP, so the CPU time of GET stands beside that of Redis' own
  * GET. Confined to the measuring thread.
  */
-public final class HttpBenchmark implements BenchmarkRow {
+public final class HttpBenchmark implements BenchmarkScenario {
     private static final Duration RUN = Duration.ofSeconds(3);
     private static final Duration QUICK_RUN = Duration.ofSeconds(1);
     private static final String KEY = "bench:http";
@@ -34,57 +34,57 @@ public final class HttpBenchmark implements BenchmarkRow {
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeInstalled("wrk");
-        Duration run = stage.settings().quick() ? QUICK_RUN : RUN;
-        boolean withPeers = ExecutableFinder.installed(RedisBenchmark.PROGRAM);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeInstalled("wrk");
+        Duration run = env.settings().quick() ? QUICK_RUN : RUN;
+        boolean withPeers = ExecutableFinder.installed(RedisBenchmarkRunner.PROGRAM);
         List<BenchServer> servers =
-                stage.start(withPeers ? stage.sources() : List.of(stage.ours()), PersistenceMode.NONE);
+                env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.NONE);
         BenchServer ours = servers.getFirst();
         String url = prepare(ours, KEY);
-        WrkRunner wrk = new WrkRunner(stage.children(), stage.settings().clients());
+        WrkRunner wrk = new WrkRunner(env.children(), env.settings().clients());
         var _ = wrk.put(url, VALUE, run);
         var _ = wrk.run(url, run.multipliedBy(2));
-        for (int round = 0; round < stage.rounds(); round++) {
-            for (BenchServer server : stage.turns(round, servers)) {
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchServer server : env.turns(round, servers)) {
                 double cpu = server.equals(ours)
-                        ? sample(stage, ours, "GET", () -> wrk.run(url, run))
-                        : respCpuMicros(stage, server);
-                stage.versusRedis(BESIDE, "HTTP GET beside the peer's own GET", "µs CPU/req")
+                        ? sample(env, ours, "GET", () -> wrk.run(url, run))
+                        : respCpuMicros(env, server);
+                env.versusRedis(BESIDE, "HTTP GET beside the peer's own GET", "µs CPU/req")
                         .add(server.name(), cpu);
                 if (server.equals(ours)) {
-                    var _ = sample(stage, ours, "PUT", () -> wrk.put(url, VALUE, run));
+                    var _ = sample(env, ours, "PUT", () -> wrk.put(url, VALUE, run));
                 }
             }
         }
-        stage.note("wrk -t1 -c%d -d%ds, no persistence", stage.settings().clients(), run.toSeconds());
+        env.note("wrk -t1 -c%d -d%ds, no persistence", env.settings().clients(), run.toSeconds());
     }
 
     /** Returns the CPU time of a request. */
-    private static double sample(BenchmarkEnvironment stage, BenchServer server, String method, Load load)
+    private static double sample(BenchmarkEnvironment env, BenchServer server, String method, Load load)
             throws IOException, InterruptedException {
         CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
         WrkRunner.Run done = load.run();
         double cpu = watch.per(done.requests()).serverMicros();
         String id = "http." + method.toLowerCase(Locale.ROOT);
-        stage.own(id + ".requests", method + " /api/v1/kv/{key}", "req/s").add(done.requestsPerSecond());
-        stage.own(id + ".cpu", method + " /api/v1/kv/{key}", "µs CPU/req").add(cpu);
+        env.own(id + ".requests", method + " /api/v1/kv/{key}", "req/s").add(done.requestsPerSecond());
+        env.own(id + ".cpu", method + " /api/v1/kv/{key}", "µs CPU/req").add(cpu);
         return cpu;
     }
 
     /** The same key and value, and as many connections, without a pipeline. */
-    private static double respCpuMicros(BenchmarkEnvironment stage, BenchServer server)
+    private static double respCpuMicros(BenchmarkEnvironment env, BenchServer server)
             throws IOException, InterruptedException {
-        RespClient.run(server.port(), "SET", KEY, VALUE);
-        long count = stage.settings().count(RESP_COUNT);
+        BenchRespClient.run(server.port(), "SET", KEY, VALUE);
+        long count = env.settings().count(RESP_COUNT);
         long cpuBefore = server.cpuMicros();
-        var _ = stage.redisBenchmark().runCommand(server.port(), List.of("GET", KEY), 1, count);
+        var _ = env.redisBenchmark().runCommand(server.port(), List.of("GET", KEY), 1, count);
         return (double) (server.cpuMicros() - cpuBefore) / count;
     }
 
     /** Sets the key over RESP, and checks that HTTP returns it. */
     static String prepare(BenchServer server, String key) throws IOException {
-        RespClient.run(server.port(), "SET", key, VALUE);
+        BenchRespClient.run(server.port(), "SET", key, VALUE);
         String path = "/api/v1/kv/" + key;
         String body = new BenchHttpClient(server.httpPort()).text(path);
         if (!body.contains(VALUE)) {

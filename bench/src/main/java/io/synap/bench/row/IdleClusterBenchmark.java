@@ -1,12 +1,12 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.report.LineChartData;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MeasurementException;
@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * The overhead of an idle node: alone, and in a cluster of one, two and three shard groups of three. Each further group
  * adds the same to every node, so the first two clusters predict the third. Confined to the measuring thread.
  */
-public final class IdleClusterBenchmark implements BenchmarkRow {
+public final class IdleClusterBenchmark implements BenchmarkScenario {
     private static final int MEMBERS = 3;
     private static final int GROUPS = 3;
 
@@ -71,21 +71,21 @@ public final class IdleClusterBenchmark implements BenchmarkRow {
     private final Map<Integer, Map<Cost, Double>> byNodes = new TreeMap<>();
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assume(
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assume(
                 ExecutableFinder.installed(TcpSocketStats.PROGRAM),
                 TcpSocketStats.PROGRAM + " is not installed (package iproute2)");
-        Path folder = stage.newFolder(stage.ours());
+        Path folder = env.newFolder(env.ours());
         try {
-            var _ = start(stage, folder, "single", 1);
-            observe(stage);
+            var _ = start(env, folder, "single", 1);
+            observe(env);
             nodes.removeFirst().close();
             for (int group = 1; group <= GROUPS; group++) {
-                List<RestartableSynapNode> members = start(stage, folder, "g" + group + "n", MEMBERS);
+                List<RestartableSynapNode> members = start(env, folder, "g" + group + "n", MEMBERS);
                 if (group > 1) {
                     join(members, group);
                 }
-                observe(stage);
+                observe(env);
             }
         } finally {
             nodes.forEach(RestartableSynapNode::close);
@@ -94,28 +94,28 @@ public final class IdleClusterBenchmark implements BenchmarkRow {
         int many = MANY_GROUPS * MEMBERS;
         for (Cost cost : Cost.values()) {
             for (int count : byNodes.keySet()) {
-                add(stage, cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count));
+                add(env, cost, "" + count, count == 1 ? "single server" : count + " nodes", at(cost, count));
             }
-            add(stage, cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS));
-            add(stage, cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS));
-            stage.curve(curve(cost));
+            add(env, cost, measured + ".predicted", measured + " nodes, predicted", line(cost, 2, GROUPS));
+            add(env, cost, many + ".predicted", many + " nodes, predicted", line(cost, GROUPS, MANY_GROUPS));
+            env.curve(curve(cost));
         }
-        stage.note(
+        env.note(
                 "a prediction is the line through the figures of 3 and 6 nodes; that for %d nodes is the line"
                         + " through 3 and 9",
                 many);
     }
 
-    private static void add(BenchmarkEnvironment stage, Cost cost, String id, String title, double value) {
-        stage.own(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
+    private static void add(BenchmarkEnvironment env, Cost cost, String id, String title, double value) {
+        env.own(cost.id() + "." + id, cost.title + ", " + title, cost.unit)
                 .unguarded()
                 .add(value);
     }
 
-    private List<RestartableSynapNode> start(BenchmarkEnvironment stage, Path folder, String prefix, int count)
+    private List<RestartableSynapNode> start(BenchmarkEnvironment env, Path folder, String prefix, int count)
             throws IOException, InterruptedException {
-        List<RestartableSynapNode> added =
-                ((SynapLauncher) stage.ours()).nodes(LaunchOptions.of(PersistenceMode.EVERYSEC, folder), prefix, count);
+        List<RestartableSynapNode> added = ((SynapLauncher) env.ours())
+                .nodes(ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, folder), prefix, count);
         nodes.addAll(added);
         RestartableSynapNode.start(added);
         var _ = RestartableSynapNode.leader(added);
@@ -139,7 +139,7 @@ public final class IdleClusterBenchmark implements BenchmarkRow {
         }
     }
 
-    private void observe(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    private void observe(BenchmarkEnvironment env) throws IOException, InterruptedException {
         Set<Long> pids = new HashSet<>();
         for (RestartableSynapNode node : nodes) {
             pids.add(node.server().pid());
@@ -147,13 +147,13 @@ public final class IdleClusterBenchmark implements BenchmarkRow {
         ThreadCpuSampler cpu = new ThreadCpuSampler(
                 pids.stream().map(pid -> Path.of("/proc", pid.toString())).toList());
         // The first time lets the nodes finish their start, and the second one is measured.
-        Thread.sleep(stage.settings().steady());
-        TcpSocketStats before = TcpSocketStats.of(stage.children(), pids);
+        Thread.sleep(env.settings().steady());
+        TcpSocketStats before = TcpSocketStats.of(env.children(), pids);
         long beginNanos = System.nanoTime();
         long cpuBefore = cpu.read().work();
-        Thread.sleep(stage.settings().steady());
+        Thread.sleep(env.settings().steady());
         double cores = (double) (cpu.read().work() - cpuBefore) / (System.nanoTime() - beginNanos);
-        TcpSocketStats after = TcpSocketStats.of(stage.children(), pids);
+        TcpSocketStats after = TcpSocketStats.of(env.children(), pids);
         long endNanos = System.nanoTime();
         double bytesPerNano = (double) (after.sentBytes() - before.sentBytes()) / (endNanos - beginNanos);
         Map<Cost, Double> costs = new EnumMap<>(Cost.class);
@@ -167,15 +167,15 @@ public final class IdleClusterBenchmark implements BenchmarkRow {
         }
         costs.replaceAll((_, sum) -> sum / nodes.size());
         publish();
-        long sent = TcpSocketStats.of(stage.children(), pids).sentBytes() - after.sentBytes();
+        long sent = TcpSocketStats.of(env.children(), pids).sentBytes() - after.sentBytes();
         costs.put(Cost.PUBLISH, Math.max(0, sent - bytesPerNano * (System.nanoTime() - endNanos)) / MESSAGES);
         byNodes.put(nodes.size(), costs);
-        stage.say("%d measured", nodes.size());
+        env.say("%d measured", nodes.size());
     }
 
     /** Nobody subscribes. The connection is closed before the count, so that its replies are not counted. */
     private void publish() throws IOException, InterruptedException {
-        try (RespClient client = RestartableSynapNode.leader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
+        try (BenchRespClient client = RestartableSynapNode.leader(nodes.subList(0, Math.min(MEMBERS, nodes.size())))
                 .server()
                 .connect()) {
             for (int i = 0; i < MESSAGES; i++) {

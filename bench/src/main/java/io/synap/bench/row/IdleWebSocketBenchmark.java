@@ -1,16 +1,16 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
-import io.synap.bench.system.ProcFile;
+import io.synap.bench.system.ProcFsReader;
 import io.synap.bench.websocket.WebSocketEventLoop;
 import java.io.IOException;
 import java.time.Duration;
 
 /** The memory that an idle WebSocket uses at the server. Confined to the measuring thread. */
-public final class IdleWebSocketBenchmark implements BenchmarkRow {
+public final class IdleWebSocketBenchmark implements BenchmarkScenario {
     private static final int SOCKETS = 20_000;
     private static final int QUICK_SOCKETS = 2_000;
     /** These are opened and closed first, so that memory which the server needs only once is not counted. */
@@ -40,12 +40,12 @@ public final class IdleWebSocketBenchmark implements BenchmarkRow {
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        boolean quick = stage.settings().quick();
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        boolean quick = env.settings().quick();
         Duration settling = quick ? QUICK_SETTLING : SETTLING;
         int wanted = quick ? QUICK_SOCKETS : SOCKETS;
-        int count = (int) Math.min(wanted, ProcFile.openFilesMax() - OTHER_FILES);
-        BenchServer server = stage.startOurs(PersistenceMode.NONE, "http.connections_max=" + 2 * SOCKETS);
+        int count = (int) Math.min(wanted, ProcFsReader.openFilesMax() - OTHER_FILES);
+        BenchServer server = env.startOurs(BenchPersistenceMode.NONE, "http.connections_max=" + 2 * SOCKETS);
         try (WebSocketEventLoop first = new WebSocketEventLoop(server.httpPort())) {
             first.openIdle(WARM_SOCKETS, PATH);
         }
@@ -53,15 +53,15 @@ public final class IdleWebSocketBenchmark implements BenchmarkRow {
         try (WebSocketEventLoop idle = new WebSocketEventLoop(server.httpPort())) {
             idle.openIdle(count, PATH);
             Memory connected = Memory.of(server).growthEach(before, count);
-            stage.say("%,d connected: %,.0f B each", count, connected.resident());
+            env.say("%,d connected: %,.0f B each", count, connected.resident());
             idle.pass(settling);
             Memory settled = Memory.of(server).growthEach(before, count);
-            stage.say("settled: %,.0f B each", settled.resident());
-            stage.own("ws.idle-20000.connected", "idle WebSocket, just connected", "B each")
+            env.say("settled: %,.0f B each", settled.resident());
+            env.own("ws.idle-20000.connected", "idle WebSocket, just connected", "B each")
                     .add(connected.resident());
-            stage.own("ws.idle-20000.settled", "idle WebSocket, " + settling.toSeconds() + " s later", "B each")
+            env.own("ws.idle-20000.settled", "idle WebSocket, " + settling.toSeconds() + " s later", "B each")
                     .add(settled.resident());
-            stage.note(
+            env.note(
                     "%,d WebSockets%s, %,d pings answered; growth that /metrics shows: heap %,.0f B each (with"
                             + " garbage), direct memory %,.0f B each",
                     count,

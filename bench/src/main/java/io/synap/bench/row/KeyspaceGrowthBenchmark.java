@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
-import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.report.LineChartData;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.CpuStopwatch;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
  * Memory for each key, and CPU time for each GET and SET, while one load grows from 10,000 keys by factors of ten.
  * Confined to the measuring thread.
  */
-public final class KeyspaceGrowthBenchmark implements BenchmarkRow {
+public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
     private static final long KEYS_MIN = 10_000;
     private static final long KEYS_MAX = 10_000_000;
     private static final int LOAD_CONNECTIONS = 2;
@@ -29,9 +29,9 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkRow {
     private static final Duration WARM_UP = Duration.ofSeconds(3);
 
     private record Measure(String id, String title, String unit, boolean logarithmic) {
-        SampleCollector at(BenchmarkEnvironment stage, long keys) {
+        BenchSampleCollector at(BenchmarkEnvironment env, long keys) {
             String shown = String.format(Locale.ROOT, "%s, %,d keys", title, keys);
-            return stage.versusRedis("growth." + keys + "." + id, shown, unit).unguarded();
+            return env.versusRedis("growth." + keys + "." + id, shown, unit).unguarded();
         }
     }
 
@@ -40,45 +40,45 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkRow {
     private static final Measure SET = new Measure("set-cpu", "SET, pipeline 16", "µs CPU/op", false);
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         List<Long> sizes = LongStream.iterate(
-                        KEYS_MIN, keys -> keys <= stage.settings().count(KEYS_MAX), keys -> keys * 10)
+                        KEYS_MIN, keys -> keys <= env.settings().count(KEYS_MAX), keys -> keys * 10)
                 .boxed()
                 .toList();
         List<Measure> measures = List.of(MEMORY, GET, SET);
         // The table is ordered by measure, and then by size.
-        measures.forEach(measure -> sizes.forEach(keys -> measure.at(stage, keys)));
-        List<BenchServer> servers = stage.start(PersistenceMode.NONE);
+        measures.forEach(measure -> sizes.forEach(keys -> measure.at(env, keys)));
+        List<BenchServer> servers = env.start(BenchPersistenceMode.NONE);
         long loaded = 0;
         for (long keys : sizes) {
-            for (BenchServer server : stage.turns(0, servers)) {
+            for (BenchServer server : env.turns(0, servers)) {
                 grow(server, loaded, keys);
-                MEMORY.at(stage, keys).add(server.name(), server.residentKib() * 1024.0 / keys);
-                stage.say("%-6s has %,d keys", server.name(), keys);
+                MEMORY.at(env, keys).add(server.name(), server.residentKib() * 1024.0 / keys);
+                env.say("%-6s has %,d keys", server.name(), keys);
             }
             loaded = keys;
-            for (int round = 0; round < stage.rounds(); round++) {
-                for (BenchServer server : stage.turns(round, servers)) {
-                    GET.at(stage, keys).add(server.name(), cpuMicros(server, keys, 0));
-                    SET.at(stage, keys).add(server.name(), cpuMicros(server, keys, 100));
+            for (int round = 0; round < env.rounds(); round++) {
+                for (BenchServer server : env.turns(round, servers)) {
+                    GET.at(env, keys).add(server.name(), cpuMicros(server, keys, 0));
+                    SET.at(env, keys).add(server.name(), cpuMicros(server, keys, 100));
                 }
             }
         }
-        measures.forEach(measure -> addCurve(stage, measure, servers, sizes));
-        stage.note("memory is that of the whole process, so with few keys it is mostly the program's own");
+        measures.forEach(measure -> addCurve(env, measure, servers, sizes));
+        env.note("memory is that of the whole process, so with few keys it is mostly the program's own");
     }
 
     private static void addCurve(
-            BenchmarkEnvironment stage, Measure measure, List<BenchServer> servers, List<Long> sizes) {
+            BenchmarkEnvironment env, Measure measure, List<BenchServer> servers, List<Long> sizes) {
         List<LineChartData.Line> lines = new ArrayList<>();
         for (BenchServer server : servers) {
             List<LineChartData.Point> points = sizes.stream()
                     .map(keys -> new LineChartData.Point(
-                            (double) keys, measure.at(stage, keys).median(server.name())))
+                            (double) keys, measure.at(env, keys).median(server.name())))
                     .toList();
             lines.add(new LineChartData.Line(server.name(), points));
         }
-        stage.curve(new LineChartData(
+        env.curve(new LineChartData(
                 "growth." + measure.id(),
                 "As the data grows: " + measure.title(),
                 new LineChartData.Axis("stored", "keys", true),

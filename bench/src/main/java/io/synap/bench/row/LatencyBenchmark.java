@@ -1,18 +1,18 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadProtocol;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.report.BenchSamples;
 import io.synap.bench.report.LineChartData;
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ import org.HdrHistogram.Histogram;
  * Confined to the measuring thread.
  */
 public record LatencyBenchmark(String id, String title, LoadProtocol traffic, double firstRate)
-        implements BenchmarkRow {
+        implements BenchmarkScenario {
     private static final int CONNECTIONS = 16;
     private static final int KEY_COUNT = 100_000;
     private static final int STREAM_COUNT = 8;
@@ -49,7 +49,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
     /** All rounds of one server at one rate. */
     private record Step(Histogram nanos, List<Double> answeredPerSecond) {
         double answered() {
-            return new SampleSeries(answeredPerSecond).median().orElseThrow();
+            return new BenchSamples(answeredPerSecond).median().orElseThrow();
         }
     }
 
@@ -61,45 +61,46 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        List<BenchServerProvider> sources = traffic == LoadProtocol.HTTP ? List.of(stage.ours()) : stage.sources();
-        PersistenceMode persistence = traffic == LoadProtocol.STREAMS ? PersistenceMode.EVERYSEC : PersistenceMode.NONE;
-        List<Side> sides = stage.start(sources, persistence).stream()
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        List<BenchServerProvider> sources = traffic == LoadProtocol.HTTP ? List.of(env.ours()) : env.sources();
+        BenchPersistenceMode persistence =
+                traffic == LoadProtocol.STREAMS ? BenchPersistenceMode.EVERYSEC : BenchPersistenceMode.NONE;
+        List<Side> sides = env.start(sources, persistence).stream()
                 .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
                 .toList();
-        for (Side side : stage.turns(0, sides, Side::name)) {
+        for (Side side : env.turns(0, sides, Side::name)) {
             if (traffic != LoadProtocol.STREAMS) {
                 ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
             }
-            Duration warmUp = stage.warmUp(sources.get(sides.indexOf(side)));
+            Duration warmUp = env.warmUp(sources.get(sides.indexOf(side)));
             var _ = run(side.server(), firstRate * 4, warmUp);
         }
-        for (int round = 0; round < stage.rounds(); round++) {
-            climb(stage, sides);
+        for (int round = 0; round < env.rounds(); round++) {
+            climb(env, sides);
         }
-        sides.forEach(side -> stage.note("%s: %s", side.name(), limit(side.climbs())));
-        PERCENTILES.forEach(each -> stage.curve(curve(each, sides)));
+        sides.forEach(side -> env.note("%s: %s", side.name(), limit(side.climbs())));
+        PERCENTILES.forEach(each -> env.curve(curve(each, sides)));
     }
 
-    private void climb(BenchmarkEnvironment stage, List<Side> sides) throws IOException {
+    private void climb(BenchmarkEnvironment env, List<Side> sides) throws IOException {
         sides.forEach(side -> side.climbs().add(new MaxRateSearch(firstRate)));
         List<Side> climbing = sides;
         for (int turn = 0; !climbing.isEmpty(); turn++) {
-            for (Side side : stage.turns(turn, climbing, Side::name)) {
-                step(stage, side);
+            for (Side side : env.turns(turn, climbing, Side::name)) {
+                step(env, side);
             }
             climbing = sides.stream()
                     .filter(side -> !side.climbs().getLast().ended())
                     .toList();
         }
         for (Side side : sides) {
-            stage.versusRedis(id + ".sustained", title + ", highest sustained rate", "op/s")
+            env.versusRedis(id + ".sustained", title + ", highest sustained rate", "op/s")
                     .unguarded()
                     .add(side.name(), side.climbs().getLast().sustained());
         }
     }
 
-    private void step(BenchmarkEnvironment stage, Side side) throws IOException {
+    private void step(BenchmarkEnvironment env, Side side) throws IOException {
         MaxRateSearch rateSearch = side.climbs().getLast();
         double rate = rateSearch.rate();
         OpenLoopGenerator.Outcome outcome = run(side.server(), rate, slice(rate));
@@ -112,11 +113,11 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
         if (rate == firstRate) {
             for (Percentile each : PERCENTILES) {
                 String shown = String.format(Locale.ROOT, "%s at %,.0f/s, %s", title, firstRate, each.title());
-                stage.versusRedis(id + "." + each.id(), shown, "ms").unguarded().add(side.name(), each.millis(nanos));
+                env.versusRedis(id + "." + each.id(), shown, "ms").unguarded().add(side.name(), each.millis(nanos));
             }
         }
         rateSearch.record(outcome);
-        stage.say(
+        env.say(
                 "%-6s %,9.0f/s: p50 %.2f ms, p99 %.2f ms; the generator is %.2f ms late",
                 side.name(),
                 rate,
@@ -141,7 +142,7 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
         OpenLoopGenerator.Outcome outcome = new OpenLoopGenerator(plan).run(MeasurementWindow.of(duration));
         if (traffic == LoadProtocol.STREAMS) {
             // Otherwise a faster server would hold more events.
-            try (RespClient client = server.connect()) {
+            try (BenchRespClient client = server.connect()) {
                 for (int stream = 0; stream < STREAM_COUNT; stream++) {
                     client.text("DEL", LoadRequestEncoder.streamName(stream));
                 }

@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
 import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.LogLineGenerator;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.LiveHeapHistogram;
 import io.synap.bench.system.OperationCost;
@@ -81,7 +81,7 @@ public final class LogVolumeBenchmark {
     /** The lines are divided among the rounds and a first one, in which Java still compiles the server's code. */
     private void ingest() throws IOException, InterruptedException {
         int parts = run.rounds() + 1;
-        int requests = (int) Math.max(1, run.stage().settings().keys() / parts / REQUEST_LINES);
+        int requests = (int) Math.max(1, run.env().settings().keys() / parts / REQUEST_LINES);
         long requestMillis = DAY_MILLIS / parts / requests;
         long count = (long) requests * REQUEST_LINES;
         for (int part = 0; part < parts; part++) {
@@ -114,7 +114,7 @@ public final class LogVolumeBenchmark {
 
     /** A snapshot has all that is kept. The log of operations is left out, because its segments have a fixed size. */
     private void sizes() throws IOException {
-        RespClient.run(run.server().port(), "SAVE");
+        BenchRespClient.run(run.server().port(), "SAVE");
         double index = run.server().metric("synap_logs_index_bytes");
         double disk = index + newestSnapshotBytes();
         run.add("logs.size.text", "a line as it is sent", "bytes", (double) textBytes / lines);
@@ -124,7 +124,7 @@ public final class LogVolumeBenchmark {
     }
 
     private long newestSnapshotBytes() throws IOException {
-        try (Stream<Path> files = Files.list(run.stage().dataFolder(run.server()))) {
+        try (Stream<Path> files = Files.list(run.env().dataFolder(run.server()))) {
             return files.filter(file -> file.toString().endsWith(".snapshot"))
                     .max(Path::compareTo)
                     .map(Path::toFile)
@@ -168,7 +168,7 @@ public final class LogVolumeBenchmark {
     }
 
     private long liveBytes() throws IOException, InterruptedException {
-        return LiveHeapHistogram.of(run.stage().children(), run.server().pid()).bytes();
+        return LiveHeapHistogram.of(run.env().children(), run.server().pid()).bytes();
     }
 
     private void export(String id, String title, String request) throws IOException {

@@ -1,17 +1,17 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoopbackSockets;
-import io.synap.bench.load.RespClient;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.system.LiveHeapHistogram;
 import io.synap.bench.system.MeasurementException;
-import io.synap.bench.system.ProcFile;
+import io.synap.bench.system.ProcFsReader;
 import io.synap.bench.websocket.WebSocketEventLoop;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,7 +24,7 @@ import java.util.List;
  * The memory of one key, connection, queue and consumer group, measured with few of them. The sum of these costs
  * predicts the memory with many more, which is then measured. Confined to the measuring thread.
  */
-public final class MemorySizingBenchmark implements BenchmarkRow {
+public final class MemorySizingBenchmark implements BenchmarkScenario {
     private static final int FEW = 500;
     private static final int FEW_KEYS = 250_000;
 
@@ -54,36 +54,36 @@ public final class MemorySizingBenchmark implements BenchmarkRow {
 
     private final List<Socket> sockets = new ArrayList<>();
 
-    private static int times(BenchmarkEnvironment stage) {
-        return stage.settings().quick() ? QUICK_TIMES : TIMES;
+    private static int times(BenchmarkEnvironment env) {
+        return env.settings().quick() ? QUICK_TIMES : TIMES;
     }
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        int times = times(stage);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        int times = times(env);
         int files = 3 * FEW * times + OTHER_FILES;
-        stage.assume(ProcFile.openFilesMax() >= files, "it needs ulimit -n " + files);
-        LaunchOptions options = LaunchOptions.of(PersistenceMode.NONE, stage.newFolder(stage.ours()))
+        env.assume(ProcFsReader.openFilesMax() >= files, "it needs ulimit -n " + files);
+        ServerLaunchOptions options = ServerLaunchOptions.of(BenchPersistenceMode.NONE, env.newFolder(env.ours()))
                 .withSettings("http.connections_max=" + 3 * FEW * TIMES, "http.idle_timeout_seconds=600");
         try (RestartableSynapNode node =
-                        ((SynapLauncher) stage.ours()).nodes(options, "n", 1).getFirst();
+                        ((SynapLauncher) env.ours()).nodes(options, "n", 1).getFirst();
                 WebSocketEventLoop webSockets = new WebSocketEventLoop(node.httpPort())) {
             RestartableSynapNode.start(List.of(node));
-            try (RespClient client = node.server().connect()) {
-                predict(stage, node, things(node, client, webSockets), webSockets);
+            try (BenchRespClient client = node.server().connect()) {
+                predict(env, node, things(node, client, webSockets), webSockets);
             }
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
             }
         }
-        stage.note(
+        env.note(
                 "the prediction is for %,d keys and %,d of each other kind, from the costs of a %s of them",
                 FEW_KEYS * times, FEW * times, times == TIMES ? "tenth" : "third");
     }
 
     private void predict(
-            BenchmarkEnvironment stage,
+            BenchmarkEnvironment env,
             RestartableSynapNode server,
             List<ResourceKind> things,
             WebSocketEventLoop webSockets)
@@ -92,36 +92,37 @@ public final class MemorySizingBenchmark implements BenchmarkRow {
         for (ResourceKind thing : things) {
             thing.adder().add(0, thing.few() / 2);
         }
-        Memory before = memory(stage, server);
+        Memory before = memory(env, server);
         Memory predicted = before;
         for (ResourceKind thing : things) {
             thing.adder().add(thing.few() / 2, thing.few() * 3 / 2);
-            Memory after = memory(stage, server);
+            Memory after = memory(env, server);
             Memory growth = after.plus(before, -1);
-            add(stage, thing.id() + ".heap", thing.title() + ", heap", "B each", growth.heap() / thing.few());
+            add(env, thing.id() + ".heap", thing.title() + ", heap", "B each", growth.heap() / thing.few());
             if (growth.data() > 0) {
-                add(stage, thing.id() + ".data", thing.title() + ", data", "B each", growth.data() / thing.few());
+                add(env, thing.id() + ".data", thing.title() + ", data", "B each", growth.data() / thing.few());
             }
-            predicted = predicted.plus(growth, times(stage) - 0.5);
+            predicted = predicted.plus(growth, times(env) - 0.5);
             before = after;
             webSockets.pass(Duration.ZERO);
         }
         for (ResourceKind thing : things) {
-            thing.adder().add(thing.few() * 3 / 2, thing.few() * times(stage));
+            thing.adder().add(thing.few() * 3 / 2, thing.few() * times(env));
             webSockets.pass(Duration.ZERO);
         }
-        Memory measured = memory(stage, server);
-        add(stage, "heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
-        add(stage, "heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
-        add(stage, "data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
-        add(stage, "data.measured", "data, measured", "MiB", measured.data() / MIB);
-        add(stage, "resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
-        if (server.openFiles() < 3L * FEW * times(stage)) {
+        Memory measured = memory(env, server);
+        add(env, "heap.predicted", "heap, predicted", "MiB", predicted.heap() / MIB);
+        add(env, "heap.measured", "heap, measured", "MiB", measured.heap() / MIB);
+        add(env, "data.predicted", "data, predicted", "MiB", predicted.data() / MIB);
+        add(env, "data.measured", "data, measured", "MiB", measured.data() / MIB);
+        add(env, "resident", "resident, measured", "MiB", server.server().residentKib() * 1024 / MIB);
+        if (server.openFiles() < 3L * FEW * times(env)) {
             throw new MeasurementException("the server has closed connections");
         }
     }
 
-    private List<ResourceKind> things(RestartableSynapNode server, RespClient client, WebSocketEventLoop webSockets) {
+    private List<ResourceKind> things(
+            RestartableSynapNode server, BenchRespClient client, WebSocketEventLoop webSockets) {
         String get = "GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
         return List.of(
                 new ResourceKind(
@@ -165,15 +166,15 @@ public final class MemorySizingBenchmark implements BenchmarkRow {
         }
     }
 
-    private static Memory memory(BenchmarkEnvironment stage, RestartableSynapNode server)
+    private static Memory memory(BenchmarkEnvironment env, RestartableSynapNode server)
             throws IOException, InterruptedException {
         return new Memory(
-                (double) LiveHeapHistogram.of(stage.children(), server.server().pid())
+                (double) LiveHeapHistogram.of(env.children(), server.server().pid())
                         .bytes(),
                 (double) server.dataBytes());
     }
 
-    private static void add(BenchmarkEnvironment stage, String id, String title, String unit, double value) {
-        stage.own("scaling.server." + id, title, unit).unguarded().add(value);
+    private static void add(BenchmarkEnvironment env, String id, String title, String unit, double value) {
+        env.own("scaling.server." + id, title, unit).unguarded().add(value);
     }
 }

@@ -1,8 +1,8 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.harness.SampleCollector;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.LogLineGenerator;
 import io.synap.bench.server.SynapHome;
 import java.io.IOException;
@@ -12,19 +12,19 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /** The command {@code synap logs mine} on a file, with the start of its JVM. Confined to the measuring thread. */
-public final class PatternMiningBenchmark implements BenchmarkRow {
+public final class PatternMiningBenchmark implements BenchmarkScenario {
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         Path home = SynapHome.find().orElseThrow(() -> new IOException("the synap launcher was not found"));
-        Path folder = stage.newFolder(stage.ours());
-        int lines = (int) stage.settings().count(500_000);
+        Path folder = env.newFolder(env.ours());
+        int lines = (int) env.settings().count(500_000);
         long now = System.currentTimeMillis();
         Path log = Files.writeString(folder.resolve("app.log"), new LogLineGenerator(1).text(lines, now - lines, now));
         Path csv = folder.resolve("patterns.csv");
-        SampleCollector metric = stage.own("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
-        for (int round = 0; round < stage.rounds(); round++) {
+        BenchSampleCollector metric = env.own("logs.mine.throughput", "synap logs mine, with its start", "lines/s");
+        for (int round = 0; round < env.rounds(); round++) {
             long start = System.nanoTime();
-            var _ = stage.children()
+            var _ = env.children()
                     .start(new ProcessBuilder(home.resolve("synap").toString(), "logs", "mine", log.toString())
                             .redirectOutput(csv.toFile()))
                     .awaitSuccess("synap logs mine", Duration.ofMinutes(5));

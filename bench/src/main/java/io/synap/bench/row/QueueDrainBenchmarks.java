@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
 import io.synap.bench.broker.BrokerDestination;
-import io.synap.bench.broker.SynapQueueClient;
-import io.synap.bench.client.QueueDrainRun;
+import io.synap.bench.broker.SynapQueueBenchClient;
+import io.synap.bench.client.QueueDrainLoad;
 import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.OperationCost;
-import io.synap.bench.websocket.QueueSubscriber;
+import io.synap.bench.websocket.WebSocketQueueLoad;
 import java.io.IOException;
 import java.util.DoubleSummaryStatistics;
 import java.util.function.Consumer;
@@ -30,9 +30,9 @@ public final class QueueDrainBenchmarks {
     public static void worker(BenchmarkEnvironment stage) throws IOException, InterruptedException {
         int messages = Math.toIntExact(stage.settings().count(MESSAGES));
         Drain drain = server -> {
-            QueueDrainRun.Plan plan =
-                    new QueueDrainRun.Plan(server.httpPort(), QUEUE, WORKER_CONCURRENCY, WORKER_PREFETCH, BATCH);
-            return new QueueDrainRun(plan, messages).run(server::cpuMicros);
+            QueueDrainLoad.Plan plan =
+                    new QueueDrainLoad.Plan(server.httpPort(), QUEUE, WORKER_CONCURRENCY, WORKER_PREFETCH, BATCH);
+            return new QueueDrainLoad(plan, messages).run(server::cpuMicros);
         };
         measure(stage, messages, drain, cost -> {
             stage.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
@@ -52,9 +52,9 @@ public final class QueueDrainBenchmarks {
         long messages = stage.settings().count(MESSAGES);
         DoubleSummaryStatistics generatorMicros = new DoubleSummaryStatistics();
         Drain drain = server -> {
-            QueueSubscriber.Plan plan =
-                    new QueueSubscriber.Plan(server.httpPort(), "/ws", QUEUE, BATCH, SOCKET_PREFETCH);
-            return new QueueSubscriber(plan).take(messages, server::cpuMicros);
+            WebSocketQueueLoad.Plan plan =
+                    new WebSocketQueueLoad.Plan(server.httpPort(), "/ws", QUEUE, BATCH, SOCKET_PREFETCH);
+            return new WebSocketQueueLoad(plan).take(messages, server::cpuMicros);
         };
         measure(stage, messages, drain, cost -> {
             stage.own("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
@@ -71,8 +71,8 @@ public final class QueueDrainBenchmarks {
 
     private static void measure(BenchmarkEnvironment stage, long messages, Drain drain, Consumer<OperationCost> keep)
             throws IOException, InterruptedException {
-        BenchServer server = stage.startOurs(PersistenceMode.EVERYSEC);
-        BrokerDestination queue = new BrokerDestination(new SynapQueueClient(), server.port(), QUEUE).create();
+        BenchServer server = stage.startOurs(BenchPersistenceMode.EVERYSEC);
+        BrokerDestination queue = new BrokerDestination(new SynapQueueBenchClient(), server.port(), QUEUE).create();
         stage.say("warming");
         for (int round = -1; round < stage.rounds(); round++) {
             queue.fill(messages, BrokerDestination.FILL_BATCH);

@@ -3,7 +3,7 @@ package io.synap.bench.row;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkSanityChecks;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.system.ProcFile;
+import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -16,11 +16,11 @@ import java.util.concurrent.locks.LockSupport;
  * @param generatorLoad the share of a core that redis-benchmark has used; it has a single thread
  */
 record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoad) {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
     /** A tenth of a core during one look. */
     private static final long IDLE_MICROS = 3_000;
 
-    private static final int LOOKS_MAX = 100;
+    private static final int POLLS_MAX = 100;
 
     /** Runs redis-benchmark and returns its operations per second. */
     interface Load {
@@ -31,11 +31,11 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
             throws IOException, InterruptedException {
         OptionalLong served = BenchmarkSanityChecks.commandsServed(server);
         long cpuBefore = server.cpuMicros();
-        long generatorBefore = ProcFile.endedChildrenCpuMicros();
+        long generatorBefore = ProcFsReader.endedChildrenCpuMicros();
         long start = System.nanoTime();
         double perSecond = load.run(count);
         double generatorLoad =
-                (ProcFile.endedChildrenCpuMicros() - generatorBefore) * 1e3 / (System.nanoTime() - start);
+                (ProcFsReader.endedChildrenCpuMicros() - generatorBefore) * 1e3 / (System.nanoTime() - start);
         double cpuMicros = (double) (cpuWhenIdle(server) - cpuBefore) / count;
         BenchmarkSanityChecks.requireServed(server, served, count);
         return new RedisBenchmarkRun(perSecond, cpuMicros, generatorLoad);
@@ -44,9 +44,9 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
     /** Work that the load has left, such as rewriting a log, must not run during the turn of the next server. */
     private static long cpuWhenIdle(BenchServer server) throws IOException {
         long now = server.cpuMicros();
-        for (int look = 0; look < LOOKS_MAX; look++) {
+        for (int look = 0; look < POLLS_MAX; look++) {
             long before = now;
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
             now = server.cpuMicros();
             if (now - before < IDLE_MICROS && !server.forked()) {
                 break;
@@ -56,10 +56,10 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
     }
 
     /** Adds the samples {@code id.throughput} and {@code id.cpu}, and prints them. */
-    void keep(BenchmarkEnvironment stage, BenchServer server, String id, String title) {
-        stage.versusRedis(id + ".throughput", title, "op/s").add(server.name(), perSecond);
-        stage.versusRedis(id + ".cpu", title, "µs CPU/op").add(server.name(), cpuMicros);
-        stage.say(
+    void keep(BenchmarkEnvironment env, BenchServer server, String id, String title) {
+        env.versusRedis(id + ".throughput", title, "op/s").add(server.name(), perSecond);
+        env.versusRedis(id + ".cpu", title, "µs CPU/op").add(server.name(), cpuMicros);
+        env.say(
                 "%-6s %s: %,.0f/s, %.3f µs CPU; generator %.0f %%",
                 server.name(), id, perSecond, cpuMicros, 100 * generatorLoad);
     }

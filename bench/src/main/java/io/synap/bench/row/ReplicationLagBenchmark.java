@@ -1,12 +1,12 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.load.BackgroundTaskTimer;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.RedisBenchmark;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.RedisBenchmarkRunner;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.system.MeasurementException;
@@ -18,51 +18,51 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /** The delay from a write's reply until a replica serves it, under constant load. Confined to the measuring thread. */
-public final class ReplicationLagBenchmark implements BenchmarkRow {
+public final class ReplicationLagBenchmark implements BenchmarkScenario {
     private static final int WRITES_PER_SECOND = 50_000;
     private static final int CONNECTIONS = 16;
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long LAG_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        for (BenchServerProvider source : stage.sourceTurns(0)) {
-            BenchServer primary = ReplicaUnderTest.start(stage, List.of(source)).getFirst();
-            try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, source)) {
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        for (BenchServerProvider source : env.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(env, List.of(source)).getFirst();
+            try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
                 replica.follow(primary.port());
                 replica.awaitCopy();
                 // This warms up both servers.
-                var _ = round(stage, primary, replica.server());
-                for (int round = 0; round < stage.rounds(); round++) {
-                    Histogram lag = round(stage, primary, replica.server());
+                var _ = round(env, primary, replica.server());
+                for (int round = 0; round < env.rounds(); round++) {
+                    Histogram lag = round(env, primary, replica.server());
                     for (int percentile : List.of(50, 99)) {
-                        stage.versusRedis("replica.lag.p" + percentile, "lag at 50,000 writes/s, p" + percentile, "ms")
+                        env.versusRedis("replica.lag.p" + percentile, "lag at 50,000 writes/s, p" + percentile, "ms")
                                 .unguarded()
                                 .add(source.name(), lag.getValueAtPercentile(percentile) / 1e6);
                     }
                 }
                 replica.awaitSameAs(primary);
             }
-            stage.stopAll();
+            env.stopAll();
         }
     }
 
-    private static Histogram round(BenchmarkEnvironment stage, BenchServer primary, BenchServer replica)
+    private static Histogram round(BenchmarkEnvironment env, BenchServer primary, BenchServer replica)
             throws IOException {
         BackgroundTaskTimer<Histogram> window = new BackgroundTaskTimer<>(
                 "reading from the replica",
-                () -> probe(primary, replica, stage.settings().steady()));
+                () -> probe(primary, replica, env.settings().steady()));
         var _ = new OpenLoopGenerator(new OpenLoopGenerator.Plan(
-                        primary.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmark.KEY_SPACE, 100))
+                        primary.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmarkRunner.KEY_SPACE, 100))
                 .run(window);
         return window.result();
     }
 
     private static Histogram probe(BenchServer primary, BenchServer replica, Duration duration) throws IOException {
         Histogram lag = new Histogram(3);
-        try (RespClient writer = primary.connect();
-                RespClient reader = replica.connect()) {
+        try (BenchRespClient writer = primary.connect();
+                BenchRespClient reader = replica.connect()) {
             long end = System.nanoTime() + duration.toNanos();
             while (System.nanoTime() - end < 0) {
                 String value = Long.toString(System.nanoTime());
@@ -72,7 +72,7 @@ public final class ReplicationLagBenchmark implements BenchmarkRow {
                     if (System.nanoTime() - written > LAG_NANOS_MAX) {
                         throw new MeasurementException("a write has not reached the replica in a minute");
                     }
-                    LockSupport.parkNanos(LOOK_NANOS);
+                    LockSupport.parkNanos(POLL_NANOS);
                 }
                 // A long lag also counts for the probes that it has delayed.
                 lag.recordValueWithExpectedInterval(System.nanoTime() - written, PROBE_NANOS);

@@ -1,16 +1,16 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkSnapshotTrigger;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.server.StartupTimeProbe;
 import io.synap.bench.server.SynapLauncher;
 import java.io.IOException;
@@ -23,57 +23,58 @@ import java.util.Locale;
  * The time from starting the process to the first correct answer, for an empty server and for one with many keys. Synap
  * loads a snapshot and a log, Redis its dump. Confined to the measuring thread.
  */
-public final class RestartBenchmark implements BenchmarkRow {
+public final class RestartBenchmark implements BenchmarkScenario {
     private static final int LOAD_CONNECTIONS = 4;
     private static final double MILLI = 1e6;
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeStartable();
-        for (int round = 0; round < stage.rounds(); round++) {
-            for (BenchServerProvider source : stage.sourceTurns(round)) {
-                startEmpty(stage, source);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchServerProvider source : env.sourceTurns(round)) {
+                startEmpty(env, source);
             }
         }
         List<Path> folders = new ArrayList<>();
-        for (BenchServerProvider source : stage.sourceTurns(0)) {
-            folders.add(stage.newFolder(source));
-            fill(stage, stage.launch(source, options(source, folders.getLast())));
+        for (BenchServerProvider source : env.sourceTurns(0)) {
+            folders.add(env.newFolder(source));
+            fill(env, env.launch(source, options(source, folders.getLast())));
         }
-        for (int round = 0; round < stage.rounds(); round++) {
-            for (BenchServerProvider source : stage.sourceTurns(round)) {
-                restart(stage, source, folders.get(stage.sources().indexOf(source)));
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchServerProvider source : env.sourceTurns(round)) {
+                restart(env, source, folders.get(env.sources().indexOf(source)));
             }
         }
     }
 
-    private static LaunchOptions options(BenchServerProvider source, Path folder) {
-        return LaunchOptions.of(isPeer(source.name()) ? PersistenceMode.NONE : PersistenceMode.EVERYSEC, folder);
+    private static ServerLaunchOptions options(BenchServerProvider source, Path folder) {
+        return ServerLaunchOptions.of(
+                isPeer(source.name()) ? BenchPersistenceMode.NONE : BenchPersistenceMode.EVERYSEC, folder);
     }
 
     private static boolean isPeer(String name) {
         return !name.equals(SynapLauncher.NAME);
     }
 
-    private static void startEmpty(BenchmarkEnvironment stage, BenchServerProvider source)
+    private static void startEmpty(BenchmarkEnvironment env, BenchServerProvider source)
             throws IOException, InterruptedException {
-        Path folder = stage.newFolder(source);
-        try (BenchServer server = stage.launch(source, options(source, folder))) {
+        Path folder = env.newFolder(source);
+        try (BenchServer server = env.launch(source, options(source, folder))) {
             long answered = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
-            stage.versusRedis("restart.empty", "empty start to first answer", "ms")
+            env.versusRedis("restart.empty", "empty start to first answer", "ms")
                     .add(server.name(), (answered - server.startedNanos()) / MILLI);
         }
-        stage.children().delete(folder);
+        env.children().delete(folder);
     }
 
-    private static void fill(BenchmarkEnvironment stage, BenchServer server) throws IOException, InterruptedException {
-        long keys = stage.settings().keys();
+    private static void fill(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
+        long keys = env.settings().keys();
         long beforeSnapshot = isPeer(server.name()) ? keys : keys / 10 * 9;
         try (server) {
             server.awaitReady(BenchmarkEnvironment.READY_TIMEOUT);
             ClosedLoopGenerator.load(server.port(), 0, beforeSnapshot, LOAD_CONNECTIONS);
             if (isPeer(server.name())) {
-                RespClient.run(server.port(), "SAVE");
+                BenchRespClient.run(server.port(), "SAVE");
             } else {
                 BenchmarkSnapshotTrigger.take(server);
                 ClosedLoopGenerator.load(server.port(), beforeSnapshot, keys, LOAD_CONNECTIONS);
@@ -81,21 +82,21 @@ public final class RestartBenchmark implements BenchmarkRow {
             BenchmarkSanityChecks.requireLoaded(server, keys);
             server.stopCleanly();
         }
-        stage.say("%s filled", server.name());
+        env.say("%s filled", server.name());
     }
 
-    private static void restart(BenchmarkEnvironment stage, BenchServerProvider source, Path folder)
+    private static void restart(BenchmarkEnvironment env, BenchServerProvider source, Path folder)
             throws IOException, InterruptedException {
-        long last = stage.settings().keys() - 1;
+        long last = env.settings().keys() - 1;
         StartupTimeProbe.Probe question =
                 StartupTimeProbe.Probe.get(LoadRequestEncoder.keyName(last), new LoadRequestEncoder().valueOf(last));
-        try (BenchServer server = stage.launch(source, options(source, folder))) {
+        try (BenchServer server = env.launch(source, options(source, folder))) {
             long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
             double millis = (answered - server.startedNanos()) / MILLI;
-            BenchmarkSanityChecks.requireLoaded(server, stage.settings().keys());
+            BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
             String title = String.format(Locale.ROOT, "restart to first GET, %,d keys", last + 1);
-            stage.versusRedis("restart.loaded", title, "ms").add(server.name(), millis);
-            stage.say("%-5s restarted in %,.0f ms", server.name(), millis);
+            env.versusRedis("restart.loaded", title, "ms").add(server.name(), millis);
+            env.say("%-5s restarted in %,.0f ms", server.name(), millis);
             server.stopCleanly();
         }
     }

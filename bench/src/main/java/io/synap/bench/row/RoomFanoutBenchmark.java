@@ -1,10 +1,10 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.system.OperationCost;
 import io.synap.bench.websocket.RoomFanoutLoad;
 import java.io.IOException;
@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
 /** The time until an event reaches a thousand WebSockets that follow its room. Confined to the measuring thread. */
-public final class RoomFanoutBenchmark implements BenchmarkRow {
+public final class RoomFanoutBenchmark implements BenchmarkScenario {
     private static final int SUBSCRIBERS = 1_000;
     private static final int EVENTS_PER_SECOND = 100;
     private static final String ROOM = "bench";
@@ -23,28 +23,26 @@ public final class RoomFanoutBenchmark implements BenchmarkRow {
     private double generatorMicros = Double.MAX_VALUE;
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        BenchServer server = stage.startOurs(PersistenceMode.EVERYSEC);
-        try (RespClient client = server.connect();
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC);
+        try (BenchRespClient client = server.connect();
                 RoomFanoutLoad audience = new RoomFanoutLoad(server.httpPort())) {
             // A room must exist before it can be followed.
             RoomFanoutLoad.Appender appender = data -> client.text("XADD", ROOM, "*", "data", data);
             appender.append("the first");
             audience.connect(SUBSCRIBERS, "/ws/streams/" + ROOM + "?from=next");
-            stage.say("warming");
+            env.say("warming");
             var _ = audience.measure(EVENTS_PER_SECOND, WARM_UP, appender, server::cpuMicros);
-            for (int round = 0; round < stage.rounds(); round++) {
-                keep(
-                        stage,
-                        audience.measure(EVENTS_PER_SECOND, stage.settings().steady(), appender, server::cpuMicros));
+            for (int round = 0; round < env.rounds(); round++) {
+                keep(env, audience.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
             }
         }
-        stage.note(
+        env.note(
                 "%,d WebSockets, %d events/s; the generator's CPU: %.2f µs/delivery",
                 SUBSCRIBERS, EVENTS_PER_SECOND, generatorMicros);
     }
 
-    private void keep(BenchmarkEnvironment stage, RoomFanoutLoad.Outcome outcome) {
+    private void keep(BenchmarkEnvironment env, RoomFanoutLoad.Outcome outcome) {
         Histogram latency = outcome.latencyNanos();
         OperationCost cost = outcome.cost();
         double p50 = latency.getValueAtPercentile(50) / NANOS_PER_MILLI;
@@ -52,14 +50,14 @@ public final class RoomFanoutBenchmark implements BenchmarkRow {
         double p999 = latency.getValueAtPercentile(99.9) / NANOS_PER_MILLI;
         double max = latency.getMaxValue() / NANOS_PER_MILLI;
         String id = "ws.room-1000.";
-        stage.own(id + "p50", "append to arrival, p50", "ms").add(p50);
-        stage.own(id + "p99", "append to arrival, p99", "ms").add(p99);
-        stage.own(id + "p999", "append to arrival, p99.9", "ms").unguarded().add(p999);
-        stage.own(id + "max", "append to arrival, longest", "ms").unguarded().add(max);
-        stage.own(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
-        stage.own(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());
+        env.own(id + "p50", "append to arrival, p50", "ms").add(p50);
+        env.own(id + "p99", "append to arrival, p99", "ms").add(p99);
+        env.own(id + "p999", "append to arrival, p99.9", "ms").unguarded().add(p999);
+        env.own(id + "max", "append to arrival, longest", "ms").unguarded().add(max);
+        env.own(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
+        env.own(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());
         generatorMicros = Math.min(generatorMicros, cost.generatorMicros());
-        stage.say(
+        env.say(
                 "%,d deliveries, %d lost: p50 %.2f ms, p99 %.2f ms, longest %.2f ms, %.2f µs CPU; generator %.2f µs"
                         + " CPU",
                 outcome.deliveries(), outcome.lost(), p50, p99, max, cost.serverMicros(), cost.generatorMicros());

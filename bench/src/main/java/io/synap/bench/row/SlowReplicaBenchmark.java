@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.ReplicaUnderTest;
 import io.synap.bench.load.BackgroundTaskTimer;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
-import io.synap.bench.load.RespClient;
 import io.synap.bench.load.ThrottlingProxy;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** The memory of a primary whose replica falls behind more and more. Confined to the measuring thread. */
-public final class SlowReplicaBenchmark implements BenchmarkRow {
+public final class SlowReplicaBenchmark implements BenchmarkScenario {
     private static final long BYTES_PER_SECOND = 1_000_000;
     private static final int WRITES_PER_SECOND = 15_000;
     private static final int CONNECTIONS = 4;
@@ -29,13 +29,12 @@ public final class SlowReplicaBenchmark implements BenchmarkRow {
     private static final int SLOW = 15;
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        Duration steady = stage.settings().steady();
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        Duration steady = env.settings().steady();
         Duration slow = steady.multipliedBy(SLOW);
-        BenchServer primary =
-                ReplicaUnderTest.start(stage, List.of(stage.ours())).getFirst();
-        try (ReplicaUnderTest replica = new ReplicaUnderTest(stage, stage.ours());
-                RespClient client = primary.connect();
+        BenchServer primary = ReplicaUnderTest.start(env, List.of(env.ours())).getFirst();
+        try (ReplicaUnderTest replica = new ReplicaUnderTest(env, env.ours());
+                BenchRespClient client = primary.connect();
                 ThrottlingProxy link =
                         new ThrottlingProxy((int) client.number("REPLCONF", "SYNAP-PORT"), BYTES_PER_SECOND)) {
             ClosedLoopGenerator.load(primary.port(), 0, KEYS, 1);
@@ -53,16 +52,16 @@ public final class SlowReplicaBenchmark implements BenchmarkRow {
             if (rate < BYTES_PER_SECOND / 2.0) {
                 throw new MeasurementException("the replica has read only %.0f bytes a second".formatted(rate));
             }
-            stage.own("replica.slow.growth", "growth of the primary", "MiB")
+            env.own("replica.slow.growth", "growth of the primary", "MiB")
                     .unguarded()
                     .add((window.result() - beforeKib) / 1024.0);
-            stage.note(
+            env.note(
                     "the replica read %.2f MB/s for %d s; then the primary had %s",
                     rate / 1e6, slow.toSeconds(), behind(client, replica));
         }
     }
 
-    private static String behind(RespClient primary, ReplicaUnderTest replica) throws IOException {
+    private static String behind(BenchRespClient primary, ReplicaUnderTest replica) throws IOException {
         String offset = "master_repl_offset";
         return "%,d operations more"
                 .formatted(Long.parseLong(primary.info("replication").getOrDefault(offset, ""))

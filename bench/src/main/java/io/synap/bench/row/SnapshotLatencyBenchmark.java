@@ -1,16 +1,16 @@
 package io.synap.bench.row;
 
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkSnapshotTrigger;
-import io.synap.bench.harness.SampleCollector;
 import io.synap.bench.load.BackgroundTaskTimer;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.MeasurementWindow;
 import io.synap.bench.load.OpenLoopGenerator;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +18,7 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /** The latency at a fixed request rate, with and without a snapshot in progress. Confined to the measuring thread. */
-public final class SnapshotLatencyBenchmark implements BenchmarkRow {
+public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
     private static final int LOAD_CONNECTIONS = 4;
     private static final int CONNECTIONS = 16;
     private static final double NANOS_PER_MILLI = 1e6;
@@ -29,53 +29,54 @@ public final class SnapshotLatencyBenchmark implements BenchmarkRow {
     private static final List<String> SHOWN = List.of("p50", "p99", "p999", "max");
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         // Redis refuses BGSAVE while it rewrites its log, and the rewrite would be another fork.
-        List<BenchServer> servers = stage.start(
-                stage.sources(),
-                PersistenceMode.EVERYSEC,
+        List<BenchServer> servers = env.start(
+                env.sources(),
+                BenchPersistenceMode.EVERYSEC,
                 options -> options.withRedisOptions("--auto-aof-rewrite-percentage", "0"));
-        for (BenchServer server : stage.turns(0, servers)) {
+        for (BenchServer server : env.turns(0, servers)) {
             BenchmarkSanityChecks.requireEmpty(server);
-            ClosedLoopGenerator.load(server.port(), 0, stage.settings().keys(), LOAD_CONNECTIONS);
-            BenchmarkSanityChecks.requireLoaded(server, stage.settings().keys());
-            stage.say("%s loaded", server.name());
+            ClosedLoopGenerator.load(server.port(), 0, env.settings().keys(), LOAD_CONNECTIONS);
+            BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
+            env.say("%s loaded", server.name());
         }
-        for (BenchServer server : stage.turns(0, servers)) {
+        for (BenchServer server : env.turns(0, servers)) {
             // The results are ignored: this warms up the server, and lets the disk finish writing the loaded data.
-            var _ = new OpenLoopGenerator(plan(stage, server))
-                    .run(MeasurementWindow.of(stage.settings().steady()));
+            var _ = new OpenLoopGenerator(plan(env, server))
+                    .run(MeasurementWindow.of(env.settings().steady()));
         }
-        for (int round = 0; round < stage.rounds(); round++) {
-            for (BenchServer server : stage.turns(round, servers)) {
-                round(stage, server);
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchServer server : env.turns(round, servers)) {
+                round(env, server);
             }
         }
-        for (BenchServer server : stage.turns(0, servers)) {
-            BenchmarkSanityChecks.requireLoaded(server, stage.settings().keys());
+        for (BenchServer server : env.turns(0, servers)) {
+            BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());
         }
     }
 
     /** Only the median is steady enough for the guard. */
-    private static SampleCollector metric(
-            BenchmarkEnvironment stage, String phase, String percentile, String title, String unit) {
+    private static BenchSampleCollector metric(
+            BenchmarkEnvironment env, String phase, String percentile, String title, String unit) {
         String shown = percentile.equals("p999") ? "p99.9" : percentile;
-        SampleCollector metric = stage.versusRedis("snapshot." + phase + "." + percentile, title + ", " + shown, unit);
+        BenchSampleCollector metric =
+                env.versusRedis("snapshot." + phase + "." + percentile, title + ", " + shown, unit);
         return percentile.equals("p50") ? metric : metric.unguarded();
     }
 
-    private static OpenLoopGenerator.Plan plan(BenchmarkEnvironment stage, BenchServer server) {
+    private static OpenLoopGenerator.Plan plan(BenchmarkEnvironment env, BenchServer server) {
         return new OpenLoopGenerator.Plan(
                 server.port(),
-                stage.settings().requestsPerSecond(),
+                env.settings().requestsPerSecond(),
                 CONNECTIONS,
-                stage.settings().keys());
+                env.settings().keys());
     }
 
-    private static void round(BenchmarkEnvironment stage, BenchServer server) throws IOException {
-        OpenLoopGenerator.Plan plan = plan(stage, server);
+    private static void round(BenchmarkEnvironment env, BenchServer server) throws IOException {
+        OpenLoopGenerator.Plan plan = plan(env, server);
         OpenLoopGenerator.Outcome steady = new OpenLoopGenerator(plan)
-                .run(MeasurementWindow.of(stage.settings().steady()));
+                .run(MeasurementWindow.of(env.settings().steady()));
         BackgroundTaskTimer<Double> window =
                 new BackgroundTaskTimer<>("taking a snapshot", () -> BenchmarkSnapshotTrigger.take(server));
         BenchmarkSnapshotTrigger.awaitNextSecond(server);
@@ -84,16 +85,16 @@ public final class SnapshotLatencyBenchmark implements BenchmarkRow {
         for (String percentile : SHOWN) {
             double without = millis(steady.latencyNanos(), percentile);
             double with = millis(during.latencyNanos(), percentile);
-            metric(stage, "steady", percentile, rate + " steady", "ms").add(server.name(), without);
-            metric(stage, "during", percentile, rate + " in snapshot", "ms").add(server.name(), with);
-            metric(stage, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), with / without);
+            metric(env, "steady", percentile, rate + " steady", "ms").add(server.name(), without);
+            metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), with);
+            metric(env, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), with / without);
         }
-        stage.versusRedis("snapshot.seconds", "snapshot taken in", "s")
+        env.versusRedis("snapshot.seconds", "snapshot taken in", "s")
                 .unguarded()
                 .add(server.name(), window.result());
-        judgeGenerator(stage, server, steady);
-        judgeGenerator(stage, server, during);
-        stage.say(
+        judgeGenerator(env, server, steady);
+        judgeGenerator(env, server, during);
+        env.say(
                 "%-5s p99.9 %.2f ms steady, %.2f ms during a snapshot of %.1f s; generator %.2f cores",
                 server.name(),
                 millis(steady.latencyNanos(), "p999"),
@@ -107,13 +108,13 @@ public final class SnapshotLatencyBenchmark implements BenchmarkRow {
     }
 
     private static void judgeGenerator(
-            BenchmarkEnvironment stage, BenchServer server, OpenLoopGenerator.Outcome outcome) {
+            BenchmarkEnvironment env, BenchServer server, OpenLoopGenerator.Outcome outcome) {
         long samples = outcome.latencyNanos().getTotalCount();
         if (samples < SAMPLES_WANTED) {
-            stage.note("%s: a window had only %d requests", server.name(), samples);
+            env.note("%s: a window had only %d requests", server.name(), samples);
         }
         if (millis(outcome.latenessNanos(), "p999") > millis(outcome.latencyNanos(), "p999") / 2) {
-            stage.note("%s: the generator's delays are more than half of a p99.9", server.name());
+            env.note("%s: the generator's delays are more than half of a p99.9", server.name());
         }
     }
 }

@@ -1,13 +1,13 @@
 package io.synap.bench.row;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
 import io.synap.bench.harness.BenchmarkSanityChecks;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.ClosedLoopGenerator;
-import io.synap.bench.load.RedisBenchmark;
+import io.synap.bench.load.RedisBenchmarkRunner;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.PersistenceMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,7 +21,8 @@ import java.util.Objects;
  * Throughput and the server's CPU time per operation, measured with redis-benchmark. Each server gets the same time, not
  * the same number of operations, so that a slow one does not prolong the row. Confined to the measuring thread.
  */
-public record ThroughputBenchmark(String name, PersistenceMode persistence, List<Work> works) implements BenchmarkRow {
+public record ThroughputBenchmark(String name, BenchPersistenceMode persistence, List<Work> works)
+        implements BenchmarkScenario {
     private static final int LOAD_CONNECTIONS = 4;
     /** Of a server whose speed is not known yet, for each client and pipeline slot. */
     private static final int FIRST_REQUESTS = 20;
@@ -34,67 +35,67 @@ public record ThroughputBenchmark(String name, PersistenceMode persistence, List
     public record Work(String operation, int pipeline) {}
 
     @Override
-    public void measure(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        stage.assumeInstalled(RedisBenchmark.PROGRAM);
-        List<BenchServer> servers = stage.start(persistence);
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
+        List<BenchServer> servers = env.start(persistence);
         Map<String, Long> counts = new HashMap<>();
         Map<Work, GeneratorCosts> generators = new LinkedHashMap<>();
-        for (BenchServer server : stage.turns(0, servers)) {
-            stage.say("warming %s", server.name());
-            ClosedLoopGenerator.load(server.port(), 0, RedisBenchmark.KEY_SPACE, LOAD_CONNECTIONS);
+        for (BenchServer server : env.turns(0, servers)) {
+            env.say("warming %s", server.name());
+            ClosedLoopGenerator.load(server.port(), 0, RedisBenchmarkRunner.KEY_SPACE, LOAD_CONNECTIONS);
             // All are warmed before any is measured, because they share code that is compiled again for each.
             for (Work work : works) {
-                Duration warmUp = stage.warmUp(stage.sources().get(servers.indexOf(server)));
-                counts.put(server.name() + id(work), warm(stage, server, work, warmUp));
+                Duration warmUp = env.warmUp(env.sources().get(servers.indexOf(server)));
+                counts.put(server.name() + id(work), warm(env, server, work, warmUp));
             }
         }
-        for (int round = 0; round < stage.rounds(); round++) {
+        for (int round = 0; round < env.rounds(); round++) {
             for (Work work : works) {
                 GeneratorCosts generator = generators.computeIfAbsent(work, _ -> new GeneratorCosts());
-                for (BenchServer server : stage.turns(round, servers)) {
+                for (BenchServer server : env.turns(round, servers)) {
                     long count = Objects.requireNonNull(counts.get(server.name() + id(work)));
-                    RedisBenchmarkRun run = slice(stage, server, work, count);
-                    run.keep(stage, server, id(work), title(work));
+                    RedisBenchmarkRun run = slice(env, server, work, count);
+                    run.keep(env, server, id(work), title(work));
                     generator.add(server.name(), 100 * run.generatorLoad());
                 }
             }
         }
-        for (BenchServer server : stage.turns(0, servers)) {
+        for (BenchServer server : env.turns(0, servers)) {
             BenchmarkSanityChecks.requireKeySpace(server);
         }
-        generators.forEach((work, generator) -> generatorNote(stage, work, generator));
+        generators.forEach((work, generator) -> generatorNote(env, work, generator));
     }
 
     /** Returns how many operations the warm server does in the time of a slice. */
-    private static long warm(BenchmarkEnvironment stage, BenchServer server, Work work, Duration warmUp)
+    private static long warm(BenchmarkEnvironment env, BenchServer server, Work work, Duration warmUp)
             throws IOException, InterruptedException {
-        double sliceSeconds = stage.settings().steady().toMillis() / 1e3 / SLICES;
-        long batch = (long) stage.settings().clients() * work.pipeline();
+        double sliceSeconds = env.settings().steady().toMillis() / 1e3 / SLICES;
+        long batch = (long) env.settings().clients() * work.pipeline();
         long count = FIRST_REQUESTS * batch;
-        long end = System.nanoTime() + (stage.settings().quick() ? 0 : warmUp.toNanos());
+        long end = System.nanoTime() + (env.settings().quick() ? 0 : warmUp.toNanos());
         for (int run = 0; run < 2 || System.nanoTime() - end < 0; run++) {
             // The first run is too short to tell the speed well, so the second one aims at half a slice.
             double seconds = run == 0 ? sliceSeconds / 2 : sliceSeconds;
             count = batch
                     * Math.max(FIRST_REQUESTS, (long)
-                            (slice(stage, server, work, count).perSecond() * seconds / batch));
+                            (slice(env, server, work, count).perSecond() * seconds / batch));
         }
         return count;
     }
 
-    private static RedisBenchmarkRun slice(BenchmarkEnvironment stage, BenchServer server, Work work, long count)
+    private static RedisBenchmarkRun slice(BenchmarkEnvironment env, BenchServer server, Work work, long count)
             throws IOException, InterruptedException {
-        RedisBenchmark driver = stage.redisBenchmark();
+        RedisBenchmarkRunner driver = env.redisBenchmark();
         return RedisBenchmarkRun.measure(
                 server, count, all -> driver.run(server.port(), work.operation(), work.pipeline(), all));
     }
 
-    private void generatorNote(BenchmarkEnvironment stage, Work work, GeneratorCosts generator) {
-        List<String> limited = stage.sources().stream()
+    private void generatorNote(BenchmarkEnvironment env, Work work, GeneratorCosts generator) {
+        List<String> limited = env.sources().stream()
                 .map(BenchServerProvider::name)
                 .filter(server -> generator.median(server) >= GENERATOR_BUSY)
                 .toList();
-        stage.note(
+        env.note(
                 "%s: the generator used of one core %s%s",
                 title(work),
                 generator.describe("%2$.0f %% with %1$s", generator::median),
@@ -103,7 +104,7 @@ public record ThroughputBenchmark(String name, PersistenceMode persistence, List
 
     private String title(Work work) {
         return work.operation() + ", pipeline " + work.pipeline()
-                + (persistence == PersistenceMode.NONE
+                + (persistence == BenchPersistenceMode.NONE
                         ? ""
                         : ", " + persistence.name().toLowerCase(Locale.ROOT));
     }

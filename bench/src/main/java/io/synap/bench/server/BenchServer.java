@@ -1,9 +1,9 @@
 package io.synap.bench.server;
 
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.system.ChildProcess;
 import io.synap.bench.system.MeasurementException;
-import io.synap.bench.system.ProcFile;
+import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,13 +91,13 @@ public final class BenchServer implements AutoCloseable {
         return child.orElseThrow().startedNanos();
     }
 
-    public RespClient connect() throws IOException {
-        return new RespClient(port);
+    public BenchRespClient connect() throws IOException {
+        return new BenchRespClient(port);
     }
 
-    /** A section of INFO, see {@link RespClient#info}. */
+    /** A section of INFO, see {@link BenchRespClient#info}. */
     public Map<String, String> info(String section) throws IOException {
-        try (RespClient client = connect()) {
+        try (BenchRespClient client = connect()) {
             return client.info(section);
         }
     }
@@ -115,7 +115,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     public long cpuMicros() throws IOException {
-        long micros = ProcFile.cpuMicros(pid());
+        long micros = ProcFsReader.cpuMicros(pid());
         for (BenchServer other : others) {
             micros += other.cpuMicros();
         }
@@ -123,7 +123,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     public long residentKib() throws IOException {
-        return ProcFile.residentKib(pid());
+        return ProcFsReader.residentKib(pid());
     }
 
     /** The sum of the greatest resident sizes of its processes; known once it was stopped, and 0 if it had ended before. */
@@ -148,7 +148,7 @@ public final class BenchServer implements AutoCloseable {
     private boolean stop(ChildProcess process) {
         if (process.isAlive()) {
             try {
-                residentKibMax = ProcFile.residentKibMax(pid.orElse(process.pid()));
+                residentKibMax = ProcFsReader.residentKibMax(pid.orElse(process.pid()));
             } catch (IOException | MeasurementException endedMeanwhile) {
                 residentKibMax = 0;
             }
@@ -162,7 +162,7 @@ public final class BenchServer implements AutoCloseable {
     }
 
     public long keys() throws IOException {
-        return RespClient.ask(port, "DBSIZE");
+        return BenchRespClient.ask(port, "DBSIZE");
     }
 
     /** Waits until the server reports that it is ready, if it does so, and answers requests. */

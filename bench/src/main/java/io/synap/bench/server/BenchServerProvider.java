@@ -30,5 +30,5 @@ public interface BenchServerProvider {
     }
 
     /** Starts the server and returns at once; {@link BenchServer#awaitReady} waits for it. */
-    BenchServer launch(LaunchOptions options) throws IOException, InterruptedException;
+    BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException;
 }

@@ -18,7 +18,7 @@ public record CustomSynapLauncher(
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
         int httpPort = FreePort.find();
         ProcessBuilder builder = new ProcessBuilder(

@@ -27,7 +27,7 @@ record EtcdLauncher(ChildProcessRegistry children, Path program, int members) im
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         List<String> peers = new ArrayList<>();
         List<String> named = new ArrayList<>();
         for (int i = 0; i < members; i++) {
@@ -48,7 +48,8 @@ record EtcdLauncher(ChildProcessRegistry children, Path program, int members) im
                     "--initial-cluster=" + String.join(",", named));
             servers.add(BenchServer.greeting(name(), port, children.start(command), ReadinessHandshake.HTTP));
         }
-        return LeaderFinder.among(servers, each -> MetricsScraper.value(each.port(), "etcd_server_is_leader") == 1);
+        return BenchLeaderFinder.among(
+                servers, each -> MetricsScraper.value(each.port(), "etcd_server_is_leader") == 1);
     }
 
     private static String url(int port) {

@@ -15,7 +15,7 @@ public record ExternalServerProvider(int port, int httpPort, OptionalLong pid) i
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) {
+    public BenchServer launch(ServerLaunchOptions options) {
         return BenchServer.attached(name(), port, httpPort, pid);
     }
 }

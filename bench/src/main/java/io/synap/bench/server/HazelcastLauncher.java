@@ -43,7 +43,7 @@ final class HazelcastLauncher extends JarServerLauncher {
 
     /** Returns when the members have started, because they accept connections before they can serve them. */
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         List<Integer> ports = new ArrayList<>();
         while (ports.size() < members) {
             ports.add(FreePort.find());
@@ -64,7 +64,7 @@ final class HazelcastLauncher extends JarServerLauncher {
         return servers.getFirst();
     }
 
-    private ChildProcess start(LaunchOptions options, int port, List<Integer> ports)
+    private ChildProcess start(ServerLaunchOptions options, int port, List<Integer> ports)
             throws IOException, InterruptedException {
         Path file = Files.writeString(options.dataFolder().resolve(port + ".yaml"), settings(port, ports));
         List<String> javaOptions = new ArrayList<>(JAVA_OPTIONS);

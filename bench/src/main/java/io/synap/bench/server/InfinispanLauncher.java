@@ -21,7 +21,7 @@ final class InfinispanLauncher extends JarServerLauncher {
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         int port = FreePort.find();
         Path main = Files.writeString(options.dataFolder().resolve(MAIN), resource(MAIN + ".txt"));
         List<String> javaOptions = new ArrayList<>(List.of("-Xmx2g"));

@@ -29,7 +29,7 @@ final class KafkaLauncher extends JarServerLauncher {
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         int port = FreePort.find();
         String file = Files.writeString(
                         options.dataFolder().resolve("server.properties"), settings(options, port, FreePort.find()))
@@ -49,7 +49,7 @@ final class KafkaLauncher extends JarServerLauncher {
         return BenchServer.greeting(NAME, port, child, ReadinessHandshake.KAFKA);
     }
 
-    private static String settings(LaunchOptions options, int port, int controllerPort) {
+    private static String settings(ServerLaunchOptions options, int port, int controllerPort) {
         // By default Kafka leaves syncing to the operating system, and its scheduler begins after 30 seconds.
         String persistence = switch (options.persistence()) {
             case NONE -> "";

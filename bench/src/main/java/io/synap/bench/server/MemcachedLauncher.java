@@ -25,7 +25,7 @@ record MemcachedLauncher(ChildProcessRegistry children, Path program) implements
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
         // It runs as root only if it is told a user; other users cannot change theirs.
         ProcessBuilder command = new ProcessBuilder(

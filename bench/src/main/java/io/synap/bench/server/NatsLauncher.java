@@ -36,7 +36,7 @@ public record NatsLauncher(ChildProcessRegistry children, Path program) implemen
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
         return BenchServer.greeting(
                 name(),
@@ -45,10 +45,10 @@ public record NatsLauncher(ChildProcessRegistry children, Path program) implemen
                 ReadinessHandshake.NATS);
     }
 
-    static List<String> command(Path program, LaunchOptions options, int port) {
+    static List<String> command(Path program, ServerLaunchOptions options, int port) {
         List<String> command =
                 new ArrayList<>(List.of(program.toString(), "--addr", "127.0.0.1", "--port", Integer.toString(port)));
-        if (options.persistence() != PersistenceMode.NONE) {
+        if (options.persistence() != BenchPersistenceMode.NONE) {
             command.addAll(
                     List.of("--jetstream", "--store_dir", options.dataFolder().toString()));
         }

@@ -46,7 +46,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         int names = FreePort.find();
         List<Ports> nodes = new ArrayList<>();
         for (int i = 0; i < members; i++) {

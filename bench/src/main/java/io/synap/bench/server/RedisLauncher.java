@@ -25,7 +25,7 @@ public record RedisLauncher(ChildProcessRegistry children, String name, Path pro
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
         return BenchServer.started(name, port, 0, children.start(new ProcessBuilder(command(program, options, port))));
     }
@@ -46,7 +46,7 @@ public record RedisLauncher(ChildProcessRegistry children, String name, Path pro
                 .orElse(title + " of unknown version");
     }
 
-    static List<String> command(Path program, LaunchOptions options, int port) {
+    static List<String> command(Path program, ServerLaunchOptions options, int port) {
         // Without `--save ''` Redis would also take snapshots automatically during the measurement.
         List<String> command = new ArrayList<>(List.of(
                 program.toString(),

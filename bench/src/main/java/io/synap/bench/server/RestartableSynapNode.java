@@ -19,14 +19,14 @@ public final class RestartableSynapNode implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
     private final SynapLauncher source;
-    private final LaunchOptions options;
+    private final ServerLaunchOptions options;
     private final String member;
     private final int port;
     private final int httpPort;
     private @Nullable ChildProcess process;
     private @Nullable BenchServer server;
 
-    RestartableSynapNode(SynapLauncher source, LaunchOptions options, String member, int port, int httpPort) {
+    RestartableSynapNode(SynapLauncher source, ServerLaunchOptions options, String member, int port, int httpPort) {
         this.source = source;
         this.options = options;
         this.member = member;
@@ -46,7 +46,7 @@ public final class RestartableSynapNode implements AutoCloseable {
 
     /** Waits until one of the started nodes leads. */
     public static RestartableSynapNode leader(List<RestartableSynapNode> nodes) throws IOException {
-        return LeaderFinder.await(nodes, node -> {
+        return BenchLeaderFinder.await(nodes, node -> {
             try {
                 return node.leads();
             } catch (IOException closed) {

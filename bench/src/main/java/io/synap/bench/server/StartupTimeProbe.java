@@ -1,7 +1,7 @@
 package io.synap.bench.server;
 
-import io.synap.bench.load.ControlCommandReply;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BenchRespReply;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,9 +54,9 @@ public final class StartupTimeProbe {
 
     private static boolean asked(BenchServer server, Probe question, long deadline)
             throws IOException, InterruptedException {
-        try (RespClient client = server.connect()) {
+        try (BenchRespClient client = server.connect()) {
             while (System.nanoTime() < deadline) {
-                ControlCommandReply reply = client.call(question.words().toArray(String[]::new));
+                BenchRespReply reply = client.call(question.words().toArray(String[]::new));
                 if (!reply.isError() && reply.text().equals(question.expected())) {
                     return true;
                 }

@@ -15,7 +15,7 @@ public record SynapClusterLauncher(ChildProcessRegistry children, Path home, Lis
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException, InterruptedException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         List<RestartableSynapNode> nodes = new SynapLauncher(children, home, settings).nodes(options, "n", members);
         RestartableSynapNode.start(nodes);
         RestartableSynapNode leader = RestartableSynapNode.leader(nodes);

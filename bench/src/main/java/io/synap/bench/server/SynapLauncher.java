@@ -25,14 +25,14 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
     }
 
     @Override
-    public BenchServer launch(LaunchOptions options) throws IOException {
+    public BenchServer launch(ServerLaunchOptions options) throws IOException {
         int port = FreePort.find();
         int httpPort = FreePort.find();
         return BenchServer.started(NAME, port, httpPort, start(options, port, httpPort));
     }
 
     /** A single server or the members of a cluster, not yet started. Each has a folder of its name in the given one. */
-    public List<RestartableSynapNode> nodes(LaunchOptions options, String prefix, int count) throws IOException {
+    public List<RestartableSynapNode> nodes(ServerLaunchOptions options, String prefix, int count) throws IOException {
         Iterator<Integer> ports = FreePort.find(3 * count).iterator();
         List<String> members = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -48,7 +48,7 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
                         "cluster.nodes=[" + String.join(",", members) + "]",
                         "replication.port=0"));
             }
-            LaunchOptions inFolder =
+            ServerLaunchOptions inFolder =
                     options.in(Files.createDirectories(options.dataFolder().resolve(prefix + i)));
             nodes.add(new RestartableSynapNode(
                     new SynapLauncher(children, home, own), inFolder, members.get(i), ports.next(), ports.next()));
@@ -56,7 +56,7 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
         return nodes;
     }
 
-    ChildProcess start(LaunchOptions options, int port, int httpPort) throws IOException {
+    ChildProcess start(ServerLaunchOptions options, int port, int httpPort) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command(options, port, httpPort));
         if (!options.javaOptions().isEmpty()) {
             builder.environment()
@@ -65,7 +65,7 @@ public record SynapLauncher(ChildProcessRegistry children, Path home, List<Strin
         return children.start(builder);
     }
 
-    List<String> command(LaunchOptions options, int port, int httpPort) {
+    List<String> command(ServerLaunchOptions options, int port, int httpPort) {
         List<String> command = new ArrayList<>(List.of(
                 home.resolve("synap").toString(),
                 "server",

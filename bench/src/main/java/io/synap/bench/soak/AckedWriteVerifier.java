@@ -34,7 +34,7 @@ final class AckedWriteVerifier {
 
     private final String name;
     private final long seed;
-    private final LossExemption excuse;
+    private final LossExemption exemption;
     private final SoakFindings findings;
     private final NavigableMap<Long, Entry> open = new TreeMap<>();
 
@@ -44,10 +44,10 @@ final class AckedWriteVerifier {
     /** A consumer can receive a write before its writer has the answer. */
     private boolean lastFound;
 
-    AckedWriteVerifier(String name, long seed, LossExemption excuse, SoakFindings findings) {
+    AckedWriteVerifier(String name, long seed, LossExemption exemption, SoakFindings findings) {
         this.name = name;
         this.seed = seed;
-        this.excuse = excuse;
+        this.exemption = exemption;
         this.findings = findings;
     }
 
@@ -104,7 +104,7 @@ final class AckedWriteVerifier {
 
     synchronized void missing(long number) {
         Entry entry = open.remove(number);
-        if (entry != null && excuse.covers(entry.sentNanos(), entry.acknowledgedNanos())) {
+        if (entry != null && exemption.covers(entry.sentNanos(), entry.acknowledgedNanos())) {
             findings.add(Kind.EXCUSED);
         } else if (entry != null) {
             findings.fault(Kind.LOST, name + ": write " + number + " was acknowledged and is lost");
@@ -142,6 +142,6 @@ final class AckedWriteVerifier {
     /** Whether this write is still looked for, and must exist. */
     synchronized boolean expects(long number) {
         Entry entry = open.get(number);
-        return entry != null && !excuse.covers(entry.sentNanos(), entry.acknowledgedNanos());
+        return entry != null && !exemption.covers(entry.sentNanos(), entry.acknowledgedNanos());
     }
 }

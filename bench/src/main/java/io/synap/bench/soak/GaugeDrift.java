@@ -1,6 +1,6 @@
 package io.synap.bench.soak;
 
-import io.synap.bench.report.SampleSeries;
+import io.synap.bench.report.BenchSamples;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -48,7 +48,7 @@ record GaugeDrift(LeakGauge gauge, double first, double middle, double last, dou
 
     /** It is one of the samples. The mean of two could lie in the middle of a step. */
     private static double median(List<Double> samples) {
-        return new SampleSeries(samples).quantile(0.5).orElseThrow();
+        return new BenchSamples(samples).quantile(0.5).orElseThrow();
     }
 
     double growth() {

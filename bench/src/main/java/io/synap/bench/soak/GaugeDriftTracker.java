@@ -18,7 +18,7 @@ final class GaugeDriftTracker {
     record Sample(double minutes, String line, Optional<String> stretch, Map<LeakGauge, Double> values) {}
 
     /** The drift of one gauge in one stretch. */
-    record Judged(String stretch, GaugeDrift drift) {}
+    record PeriodDrift(String stretch, GaugeDrift drift) {}
 
     private final List<Sample> samples = new ArrayList<>();
 
@@ -27,7 +27,7 @@ final class GaugeDriftTracker {
     }
 
     /** One for each stretch that has enough samples. */
-    List<Judged> judge(LeakGauge gauge) {
+    List<PeriodDrift> judge(LeakGauge gauge) {
         Map<String, List<Double>> stretches = new LinkedHashMap<>();
         for (Sample sample : samples) {
             Double value = sample.values().get(gauge);
@@ -37,9 +37,9 @@ final class GaugeDriftTracker {
                         .add(value);
             }
         }
-        List<Judged> judged = new ArrayList<>();
+        List<PeriodDrift> judged = new ArrayList<>();
         stretches.forEach((stretch, values) ->
-                GaugeDrift.of(gauge, values).ifPresent(drift -> judged.add(new Judged(stretch, drift))));
+                GaugeDrift.of(gauge, values).ifPresent(drift -> judged.add(new PeriodDrift(stretch, drift))));
         return judged;
     }
 

@@ -33,7 +33,7 @@ final class IncidentInjectionLoad implements SoakLoad {
     private final Instant lastStart;
 
     private Instant due;
-    private Instant plantedAt;
+    private Instant injectedAt;
     private boolean acknowledged = true;
     private State state = State.QUIET;
 
@@ -50,16 +50,16 @@ final class IncidentInjectionLoad implements SoakLoad {
         this.burst = burst;
         this.clock = clock;
         this.findings = findings;
-        plantedAt = clock.instant();
-        due = plantedAt.plus(FIRST);
-        lastStart = plantedAt.plus(length).minus(ALERT_MAX);
+        injectedAt = clock.instant();
+        due = injectedAt.plus(FIRST);
+        lastStart = injectedAt.plus(length).minus(ALERT_MAX);
     }
 
     @Override
     public void step() throws IOException, InterruptedException {
         if (needsBurst()) {
             burst.step();
-            planted();
+            markInjected();
         }
         ordinary.step();
     }
@@ -67,19 +67,19 @@ final class IncidentInjectionLoad implements SoakLoad {
     /** A burst without an answer is sent again, unless its alert shows that it has arrived. */
     private synchronized boolean needsBurst() {
         Instant now = clock.instant();
-        if (acknowledged && now.isAfter(plantedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.PATIENCE))) {
+        if (acknowledged && now.isAfter(injectedAt.plus(ALERT_MAX).plus(DeliveryCheckedLoad.PATIENCE))) {
             giveUp();
         }
         if (state == State.QUIET && !now.isBefore(due) && now.isBefore(lastStart)) {
             state = State.PLANTED;
             acknowledged = false;
-            plantedAt = now;
+            injectedAt = now;
             due = due.plus(EVERY);
         }
         return !acknowledged;
     }
 
-    private synchronized void planted() {
+    private synchronized void markInjected() {
         acknowledged = true;
     }
 
@@ -112,7 +112,7 @@ final class IncidentInjectionLoad implements SoakLoad {
     private synchronized void giveUp() {
         if (state != State.QUIET) {
             fault((state == State.PLANTED ? "has not fired for" : "has not ended after") + " the incident of "
-                    + plantedAt);
+                    + injectedAt);
             state = State.QUIET;
         }
     }

@@ -72,7 +72,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     }
 
     /** Creates the types of jobs, the schedule and the rules. */
-    List<FixedRateLoadRunner> lanes(MessagingLoads consumers, HttpClient http) throws IOException {
+    List<FixedRateLoadRunner> lanes(MessagingSoakLoads consumers, HttpClient http) throws IOException {
         SoakLoad jobs = jobs(consumers);
         SoakLoad ticks = ticks(consumers);
         for (Map.Entry<String, String> chore : CHORES.entrySet()) {
@@ -98,20 +98,20 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                 lane("failing", requests, () -> requests.send(BURST_REQUESTS, BURST_REQUESTS)));
     }
 
-    private SoakLoad jobs(MessagingLoads consumers) throws IOException {
-        AckedWriteVerifier ledger = run.ledger("jobs");
+    private SoakLoad jobs(MessagingSoakLoads consumers) throws IOException {
+        AckedWriteVerifier verifier = run.verifier("jobs");
         consumers.work(
                 type("work"),
-                delivery -> MessagingLoads.handle(
-                        ledger,
+                delivery -> MessagingSoakLoads.handle(
+                        verifier,
                         JSON.readTree(delivery.payload()).path("payload").asText(),
                         delivery.deliveryCount()));
-        return new DeliveryCheckedLoad(ledger, (_, value) -> {
+        return new DeliveryCheckedLoad(verifier, (_, value) -> {
             var _ = call("jobs.run", Arguments.none().text("type", "work").json("payload", '"' + value + '"'));
         });
     }
 
-    private SoakLoad ticks(MessagingLoads consumers) throws IOException {
+    private SoakLoad ticks(MessagingSoakLoads consumers) throws IOException {
         String queue = type("tick");
         JsonNode schedule = post(
                 "/jobs/schedules",
@@ -140,7 +140,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                     URI uri = URI.create("http://127.0.0.1:"
                             + run.node(turn.getAndIncrement()).httpPort() + "/api/v1/projects/" + PROJECT
                             + "/requests");
-                    StorageLoads.send(
+                    StorageSoakLoads.send(
                             http,
                             HttpRequest.newBuilder(uri)
                                     .timeout(SoakContext.DEADLINE)

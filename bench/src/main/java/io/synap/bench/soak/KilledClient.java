@@ -51,8 +51,14 @@ record KilledClient(SoakContext run, ChildProcessRegistry children, String queue
         CompletableFuture<Boolean> message = new CompletableFuture<>();
         CompletableFuture<Boolean> event = new CompletableFuture<>();
         var _ = Live.forEach(client.rooms().follow(room, From.next()), _ -> {});
-        var _ = client.queues().worker(arguments[0]).lease(MessagingLoads.LEASE).handleAsync(_ -> hold(message));
-        var _ = client.rooms().worker(room, room).lease(MessagingLoads.LEASE).handleAsync(_ -> hold(event));
+        var _ = client.queues()
+                .worker(arguments[0])
+                .lease(MessagingSoakLoads.LEASE)
+                .handleAsync(_ -> hold(message));
+        var _ = client.rooms()
+                .worker(room, room)
+                .lease(MessagingSoakLoads.LEASE)
+                .handleAsync(_ -> hold(event));
         var _ = message.runAfterBoth(event, () -> System.out.println("ready"));
         // The input ends if the benchmark is killed first.
         System.in.transferTo(OutputStream.nullOutputStream());

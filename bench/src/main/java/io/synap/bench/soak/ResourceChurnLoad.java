@@ -1,6 +1,6 @@
 package io.synap.bench.soak;
 
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.client.SynapClient;
 import io.synap.client.error.RejectedException;
 import io.synap.client.live.Live;
@@ -51,7 +51,7 @@ final class ResourceChurnLoad implements SoakLoad {
             rooms.publish(name, name);
             var _ = queues.receive(name);
             var _ = group.receive(name, 1, Duration.ZERO);
-            try (RespClient resp = new RespClient(run.node(turn).port())) {
+            try (BenchRespClient resp = new BenchRespClient(run.node(turn).port())) {
                 resp.text("WATCH", key);
                 resp.text("SET", key, name, "PX", "100");
             }

@@ -31,7 +31,7 @@ final class SoakClients implements AutoCloseable {
     private final List<FixedRateLoadRunner> lanes = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final List<SynapClient> connections = new ArrayList<>();
-    private final List<StorageLoads.Resp> respConnections = new ArrayList<>();
+    private final List<StorageSoakLoads.Resp> respConnections = new ArrayList<>();
     private final CountDownLatch end = new CountDownLatch(1);
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -52,7 +52,7 @@ final class SoakClients implements AutoCloseable {
         if (run.plan().night()) {
             SynapClient writer = connect(2);
             night = new JobsAndAlertsLoad(run, writer);
-            lanes.addAll(night.lanes(new MessagingLoads(run, writer, connect(0)), http));
+            lanes.addAll(night.lanes(new MessagingSoakLoads(run, writer, connect(0)), http));
         }
         lanes.add(new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND, false, slow));
         SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
@@ -65,7 +65,7 @@ final class SoakClients implements AutoCloseable {
     /** @param percent one percent of the steps that this set takes in a second */
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
-        MessagingLoads consumers = new MessagingLoads(run, writer, connect(set + 1));
+        MessagingSoakLoads consumers = new MessagingSoakLoads(run, writer, connect(set + 1));
         int parts = run.nodes().size() > 1 ? CLUSTER_STORE_LANES : 1;
         for (int part = 0; part < parts; part++) {
             addStores(set * parts + part, percent / parts, writer);
@@ -74,20 +74,21 @@ final class SoakClients implements AutoCloseable {
         lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, consumers.group("group-" + set)));
         lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, consumers.follow("follow-" + set)));
         lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, consumers.channel("channel-" + set)));
-        lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageLoads.logs(run, "logs-" + set, writer)));
+        lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
         lanes.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
     }
 
     private void addStores(int number, double percent, SynapClient writer) {
-        StorageLoads.Resp resp = new StorageLoads.Resp(run, number + 2);
+        StorageSoakLoads.Resp resp = new StorageSoakLoads.Resp(run, number + 2);
         respConnections.add(resp);
-        lanes.add(
-                new FixedRateLoadRunner("keys", 20 * percent, true, StorageLoads.keys(run, "keys-" + number, writer)));
         lanes.add(new FixedRateLoadRunner(
-                "collections", 20 * percent, true, StorageLoads.collections(run, "collections-" + number, resp)));
-        lanes.add(new FixedRateLoadRunner("http", 10 * percent, true, StorageLoads.http(run, "http-" + number, http)));
-        lanes.add(
-                new FixedRateLoadRunner("room", 10 * percent, true, StorageLoads.room(run, "room-" + number, writer)));
+                "keys", 20 * percent, true, StorageSoakLoads.keys(run, "keys-" + number, writer)));
+        lanes.add(new FixedRateLoadRunner(
+                "collections", 20 * percent, true, StorageSoakLoads.collections(run, "collections-" + number, resp)));
+        lanes.add(new FixedRateLoadRunner(
+                "http", 10 * percent, true, StorageSoakLoads.http(run, "http-" + number, http)));
+        lanes.add(new FixedRateLoadRunner(
+                "room", 10 * percent, true, StorageSoakLoads.room(run, "room-" + number, writer)));
     }
 
     private SynapClient connect(int turn) {
@@ -123,7 +124,7 @@ final class SoakClients implements AutoCloseable {
         }
         http.shutdownNow();
         slow.close();
-        for (StorageLoads.Resp resp : respConnections) {
+        for (StorageSoakLoads.Resp resp : respConnections) {
             resp.close();
         }
     }

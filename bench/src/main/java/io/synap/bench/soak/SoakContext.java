@@ -11,9 +11,9 @@ import java.util.stream.IntStream;
 record SoakContext(
         SoakPlan plan,
         List<RestartableSynapNode> nodes,
-        PlannedOutages outages,
+        SoakOutageWindows outages,
         SoakFindings findings,
-        StepLatencyRecorder latencies) {
+        SoakLatencyRecorder latencies) {
     /** Longer than an election or a restart, so that the Java client repeats its writes across a kill. */
     static final Duration DEADLINE = Duration.ofSeconds(20);
 
@@ -43,11 +43,11 @@ record SoakContext(
     }
 
     /** For writes that the server stores. */
-    AckedWriteVerifier ledger(String name) {
-        return ledger(name, plan.syncsWrites() ? AckedWriteVerifier.LossExemption.NONE : outages::unsynced);
+    AckedWriteVerifier verifier(String name) {
+        return verifier(name, plan.syncsWrites() ? AckedWriteVerifier.LossExemption.NONE : outages::unsynced);
     }
 
-    AckedWriteVerifier ledger(String name, AckedWriteVerifier.LossExemption excuse) {
-        return new AckedWriteVerifier(name, plan.seed() * 31 + ((long) name.hashCode() << 32), excuse, findings);
+    AckedWriteVerifier verifier(String name, AckedWriteVerifier.LossExemption exemption) {
+        return new AckedWriteVerifier(name, plan.seed() * 31 + ((long) name.hashCode() << 32), exemption, findings);
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.bench.soak;
 
-import io.synap.bench.report.BenchmarkRowResult;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.report.BenchScenarioResult;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.server.SynapLauncher;
 import io.synap.bench.soak.SoakFindings.Kind;
 import io.synap.bench.system.ChildProcessRegistry;
@@ -58,11 +58,11 @@ public final class SoakRunner {
     }
 
     /** The last row has failed if the run has found a fault. */
-    public static List<BenchmarkRowResult> run(
+    public static List<BenchScenarioResult> run(
             SoakPlan plan, SynapLauncher source, ChildProcessRegistry children, Consumer<String> progress)
             throws IOException, InterruptedException {
-        LaunchOptions options = LaunchOptions.of(
-                        plan.nodes() == 1 ? PersistenceMode.ALWAYS : PersistenceMode.EVERYSEC,
+        ServerLaunchOptions options = ServerLaunchOptions.of(
+                        plan.nodes() == 1 ? BenchPersistenceMode.ALWAYS : BenchPersistenceMode.EVERYSEC,
                         children.temporaryFolder("synap-soak-"))
                 .withSettings(Stream.concat(
                                 Stream.of(SETTINGS),
@@ -70,7 +70,7 @@ public final class SoakRunner {
                         .toArray(String[]::new));
         List<RestartableSynapNode> nodes = source.nodes(options, "n", plan.nodes());
         SoakContext run = new SoakContext(
-                plan, nodes, new PlannedOutages(), new SoakFindings(progress), new StepLatencyRecorder());
+                plan, nodes, new SoakOutageWindows(), new SoakFindings(progress), new SoakLatencyRecorder());
         SoakRunner soak = new SoakRunner(run, children, progress);
         try {
             RestartableSynapNode.start(nodes);

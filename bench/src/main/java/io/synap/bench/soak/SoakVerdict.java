@@ -1,10 +1,10 @@
 package io.synap.bench.soak;
 
+import io.synap.bench.report.BenchSamples;
+import io.synap.bench.report.BenchScenarioResult;
 import io.synap.bench.report.BenchmarkMetric;
-import io.synap.bench.report.BenchmarkRowResult;
 import io.synap.bench.report.MetricDirection;
 import io.synap.bench.report.PerformanceTarget;
-import io.synap.bench.report.SampleSeries;
 import io.synap.bench.soak.SoakFindings.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,17 +25,17 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
     /** A client skips steps at twice this delay. So its latency stops growing, and would pass as flat. */
     private static final double P99_MILLIS_MAX = 1_000;
 
-    List<BenchmarkRowResult> rows() {
-        List<BenchmarkRowResult> rows = new ArrayList<>(List.of(load(), drift()));
+    List<BenchScenarioResult> rows() {
+        List<BenchScenarioResult> rows = new ArrayList<>(List.of(load(), drift()));
         List<String> faults = run.findings().faults();
         if (!faults.isEmpty()) {
-            rows.add(new BenchmarkRowResult.Failed("soak", String.join("; ", faults)));
+            rows.add(new BenchScenarioResult.Failed("soak", String.join("; ", faults)));
         }
         return rows;
     }
 
-    private BenchmarkRowResult load() {
-        List<BenchmarkMetric> figures = new ArrayList<>(List.of(
+    private BenchScenarioResult load() {
+        List<BenchmarkMetric> metrics = new ArrayList<>(List.of(
                 count(Kind.STEP, "steps", "steps", MetricDirection.HIGHER),
                 count(Kind.SKIPPED, "skipped, more than 2 s late", "steps", MetricDirection.LOWER),
                 count(Kind.INTERRUPTED, "failed around a kill", "steps", MetricDirection.LOWER),
@@ -46,23 +46,23 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 count(Kind.SERVER_KILL, "servers killed", "kills", MetricDirection.HIGHER),
                 count(Kind.CLIENT_KILL, "clients killed", "kills", MetricDirection.HIGHER)));
         if (run.plan().night()) {
-            figures.add(count(Kind.TICK, "ticks that have run", "ticks", MetricDirection.HIGHER));
-            figures.add(count(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
-            figures.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
+            metrics.add(count(Kind.TICK, "ticks that have run", "ticks", MetricDirection.HIGHER));
+            metrics.add(count(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
+            metrics.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
         }
         run.latencies().byFamily().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .forEach(family ->
-                        figures.add(latency(family.getKey(), family.getValue().getValueAtPercentile(99) / 1e3)));
+                        metrics.add(latency(family.getKey(), family.getValue().getValueAtPercentile(99) / 1e3)));
         if (run.findings().count(Kind.SERVER_KILL) > 0) {
             double millis = run.latencies().longestDisturbedMicros() / 1e3;
-            figures.add(figure("kill.wait", "longest step around a kill", "ms", millis));
+            metrics.add(metric("kill.wait", "longest step around a kill", "ms", millis));
         }
         SoakPlan plan = run.plan();
         String promise = plan.syncsWrites()
                 ? "a kill may lose only messages of channels"
                 : "a kill may lose the writes of its last second, and messages of channels";
-        return new BenchmarkRowResult.Measured("load", figures, List.of(plan.describe() + "; " + promise));
+        return new BenchScenarioResult.Measured("load", metrics, List.of(plan.describe() + "; " + promise));
     }
 
     private BenchmarkMetric latency(String family, double p99Millis) {
@@ -70,26 +70,26 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
             String text = ": the servers do not keep up with the rate; p99 is " + Math.round(p99Millis) + " ms";
             run.findings().fault(Kind.LATE, family + text);
         }
-        return figure(family + ".p99", "step of " + family + ", p99", "ms", p99Millis);
+        return metric(family + ".p99", "step of " + family + ", p99", "ms", p99Millis);
     }
 
-    private BenchmarkRowResult drift() {
-        List<BenchmarkMetric> figures = new ArrayList<>();
+    private BenchScenarioResult drift() {
+        List<BenchmarkMetric> metrics = new ArrayList<>();
         Set<String> stretches = new LinkedHashSet<>();
         List<String> unjudged = new ArrayList<>();
         for (LeakGauge gauge : LeakGauge.values()) {
-            List<GaugeDriftTracker.Judged> judged = watch.judge(gauge);
+            List<GaugeDriftTracker.PeriodDrift> judged = watch.judge(gauge);
             judged.forEach(each -> stretches.add(each.stretch()));
             judged.stream()
                     .filter(each -> each.drift().grows(run.plan().nodes() > 1))
                     .forEach(this::fault);
             judged.stream()
-                    .map(GaugeDriftTracker.Judged::drift)
+                    .map(GaugeDriftTracker.PeriodDrift::drift)
                     .max(Comparator.comparingDouble(GaugeDrift::growth))
                     .ifPresentOrElse(
                             worst -> {
-                                figures.add(figure(gauge.id(), gauge.title(), gauge.unit(), worst.last()));
-                                figures.add(figure(
+                                metrics.add(metric(gauge.id(), gauge.title(), gauge.unit(), worst.last()));
+                                metrics.add(metric(
                                         gauge.id() + ".growth",
                                         gauge.title() + ", growth",
                                         gauge.unit(),
@@ -105,9 +105,9 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
             notes.add("not judged, because no process has " + GaugeDrift.SAMPLES_MIN + " samples after its warm-up: "
                     + String.join("; ", unjudged));
         }
-        return new BenchmarkRowResult.Measured(
+        return new BenchScenarioResult.Measured(
                 "drift",
-                figures,
+                metrics,
                 notes,
                 Stream.of(LeakGauge.values())
                         .map(watch::curve)
@@ -115,7 +115,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                         .toList());
     }
 
-    private void fault(GaugeDriftTracker.Judged judged) {
+    private void fault(GaugeDriftTracker.PeriodDrift judged) {
         GaugeDrift drift = judged.drift();
         String text = String.format(
                 Locale.ROOT,
@@ -141,12 +141,12 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 better,
                 target,
                 false,
-                SampleSeries.of((double) run.findings().count(kind)),
+                BenchSamples.of((double) run.findings().count(kind)),
                 "",
-                SampleSeries.NONE);
+                BenchSamples.NONE);
     }
 
-    private static BenchmarkMetric figure(String id, String title, String unit, double value) {
+    private static BenchmarkMetric metric(String id, String title, String unit, double value) {
         return new BenchmarkMetric(
                 "soak." + id,
                 title,
@@ -154,8 +154,8 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 MetricDirection.LOWER,
                 PerformanceTarget.none(),
                 false,
-                SampleSeries.of(value),
+                BenchSamples.of(value),
                 "",
-                SampleSeries.NONE);
+                BenchSamples.NONE);
     }
 }

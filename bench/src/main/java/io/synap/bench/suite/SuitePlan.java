@@ -1,11 +1,11 @@
 package io.synap.bench.suite;
 
+import io.synap.bench.harness.BenchWorkloadSettings;
 import io.synap.bench.harness.BenchmarkEnvironment;
-import io.synap.bench.harness.BenchmarkRow;
+import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkTarget;
-import io.synap.bench.harness.WorkloadSettings;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.ComparedServerSelection;
+import io.synap.bench.server.CompetitorSelection;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -28,15 +28,15 @@ public final class SuitePlan {
 
     private final ChildProcessRegistry children;
     private final Ours ours;
-    private final ComparedServerSelection peers;
+    private final CompetitorSelection peers;
     private final Map<String, BenchServerProvider> used = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
-    private final Map<String, BenchmarkRow> rows = new LinkedHashMap<>();
+    private final Map<String, BenchmarkScenario> rows = new LinkedHashMap<>();
     private final Set<String> onRequest = new HashSet<>();
     private BenchServerProvider measured;
     private List<BenchServerProvider> theirs = List.of();
 
-    SuitePlan(ChildProcessRegistry children, Ours ours, ComparedServerSelection peers) {
+    SuitePlan(ChildProcessRegistry children, Ours ours, CompetitorSelection peers) {
         this.children = children;
         this.ours = ours;
         this.peers = peers;
@@ -86,7 +86,7 @@ public final class SuitePlan {
     }
 
     /** Adds a row, unless its name is taken. */
-    SuitePlan add(String name, BenchmarkRow row) {
+    SuitePlan add(String name, BenchmarkScenario row) {
         rows.putIfAbsent(name, row);
         return this;
     }
@@ -99,7 +99,7 @@ public final class SuitePlan {
     }
 
     /** The rows by their names, in the order of measurement. */
-    Map<String, BenchmarkRow> rows() {
+    Map<String, BenchmarkScenario> rows() {
         return rows;
     }
 
@@ -108,7 +108,7 @@ public final class SuitePlan {
         return rows.keySet().stream().filter(name -> !onRequest.contains(name)).toList();
     }
 
-    BenchmarkEnvironment environment(WorkloadSettings settings, PrintWriter progress) {
+    BenchmarkEnvironment environment(BenchWorkloadSettings settings, PrintWriter progress) {
         return new BenchmarkEnvironment(children, measured, theirs, settings, progress);
     }
 }

@@ -66,7 +66,7 @@ public record CpuPinning(List<Integer> servers, List<Integer> generator) {
     /** The CPUs that this process may use, grouped by core. */
     private static List<List<Integer>> cores() throws IOException {
         Map<String, List<Integer>> cores = new LinkedHashMap<>();
-        for (int cpu : parse(ProcFile.allowedCpus())) {
+        for (int cpu : parse(ProcFsReader.allowedCpus())) {
             Path siblings = Path.of("/sys/devices/system/cpu/cpu" + cpu, "topology", "thread_siblings_list");
             String core = Files.exists(siblings) ? Files.readString(siblings) : "cpu" + cpu;
             cores.computeIfAbsent(core, _ -> new ArrayList<>()).add(cpu);

@@ -1,6 +1,6 @@
 package io.synap.bench.websocket;
 
-import io.synap.bench.load.RespClient;
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.OperationCost;
@@ -24,8 +24,8 @@ public final class RoomFanoutLoad implements AutoCloseable {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
     private static final long LATENCY_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
-    private static final byte[] MARK = RespClient.ascii("@event ");
-    private static final byte[] CONNECTED = RespClient.ascii("\"type\":\"connected\"");
+    private static final byte[] MARK = BenchRespClient.ascii("@event ");
+    private static final byte[] CONNECTED = BenchRespClient.ascii("\"type\":\"connected\"");
     private static final int NUMBER_DIGITS = 10;
     private static final int NANOS_DIGITS = 19;
     /** Fills the payload up to 100 bytes. */

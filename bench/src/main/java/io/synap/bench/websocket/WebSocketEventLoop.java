@@ -39,7 +39,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
     private final LoadThreads reader = new LoadThreads(1);
 
     // Shared with the reading thread.
-    private final Queue<PendingRegistration> newcomers = new ConcurrentLinkedQueue<>();
+    private final Queue<PendingRegistration> pendingRegistrations = new ConcurrentLinkedQueue<>();
     private final AtomicLong pings = new AtomicLong();
 
     public WebSocketEventLoop(int port) throws IOException {
@@ -54,10 +54,10 @@ public final class WebSocketEventLoop implements AutoCloseable {
      */
     public BenchWebSocket open(String path, String first, BenchWebSocket.Listener listener) throws IOException {
         byte[] source = {127, 0, 0, (byte) (2 + links.size() % SOURCES)};
-        UpgradedWebSocket handshake = UpgradedWebSocket.open(port, InetAddress.getByAddress(source), path);
+        WebSocketUpgradeResult handshake = WebSocketUpgradeResult.open(port, InetAddress.getByAddress(source), path);
         BenchWebSocket link = new BenchWebSocket(handshake.channel(), listener, links.size(), pings);
         links.add(link);
-        newcomers.add(new PendingRegistration(link, handshake.rest(), first));
+        pendingRegistrations.add(new PendingRegistration(link, handshake.rest(), first));
         selector.wakeup();
         return link;
     }
@@ -99,7 +99,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
     }
 
     private void greet() throws IOException {
-        for (PendingRegistration next = newcomers.poll(); next != null; next = newcomers.poll()) {
+        for (PendingRegistration next = pendingRegistrations.poll(); next != null; next = pendingRegistrations.poll()) {
             next.link().register(selector);
             byte[] first = next.first().getBytes(StandardCharsets.UTF_8);
             if (first.length > 0) {

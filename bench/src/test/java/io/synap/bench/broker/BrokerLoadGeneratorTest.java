@@ -30,9 +30,9 @@ class BrokerLoadGeneratorTest {
             return 0;
         }
 
-        BrokerPublisher publisher() {
+        BenchPublisher publisher() {
             open.incrementAndGet();
-            return new BrokerPublisher() {
+            return new BenchPublisher() {
                 @Override
                 public void publish(int count) {
                     highest.accumulateAndGet(held.addAndGet(count), Math::max);
@@ -46,9 +46,9 @@ class BrokerLoadGeneratorTest {
             };
         }
 
-        BrokerConsumer taker() {
+        BenchConsumer taker() {
             open.incrementAndGet();
-            return new BrokerConsumer() {
+            return new BenchConsumer() {
                 @Override
                 public int take() {
                     if (held.get() < BATCH) {
@@ -101,9 +101,9 @@ class BrokerLoadGeneratorTest {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan =
                 new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, Duration.ofMinutes(5));
-        ConnectionOpener<BrokerConsumer> failing = () -> {
-            BrokerConsumer taker = queue.taker();
-            return new BrokerConsumer() {
+        BenchConnectionFactory<BenchConsumer> failing = () -> {
+            BenchConsumer taker = queue.taker();
+            return new BenchConsumer() {
                 @Override
                 public int take() throws IOException {
                     throw new IOException("connection reset");

@@ -24,14 +24,14 @@ class ConnectionPoolTest {
 
     @Test
     void queuesOfRabbitAreOfTheTypeAskedFor() {
-        assertThat(new AmqpQueueClient(AmqpQueueClient.Type.QUORUM).arguments())
+        assertThat(new AmqpBenchClient(AmqpBenchClient.Type.QUORUM).arguments())
                 .isEqualTo(Map.of("x-queue-type", "quorum"));
-        assertThat(new AmqpQueueClient(AmqpQueueClient.Type.CLASSIC).arguments())
+        assertThat(new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC).arguments())
                 .isEqualTo(Map.of("x-queue-type", "classic"));
     }
 
-    private static BrokerPublisher publisher(AtomicLong held) {
-        return new BrokerPublisher() {
+    private static BenchPublisher publisher(AtomicLong held) {
+        return new BenchPublisher() {
             @Override
             public void publish(int count) {
                 held.addAndGet(count);
@@ -44,8 +44,8 @@ class ConnectionPoolTest {
         };
     }
 
-    private static BrokerConsumer taker(AtomicLong held) {
-        return new BrokerConsumer() {
+    private static BenchConsumer taker(AtomicLong held) {
+        return new BenchConsumer() {
             @Override
             public int take() {
                 held.addAndGet(-BATCH);

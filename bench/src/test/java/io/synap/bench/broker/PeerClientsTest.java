@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.load.LoadRequestEncoder;
-import io.synap.bench.load.RespClient;
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.ComparedServerSelection;
-import io.synap.bench.server.LaunchOptions;
-import io.synap.bench.server.PersistenceMode;
+import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.LiveHeapHistogram;
 import java.io.IOException;
@@ -26,13 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The clients against real servers. Those from Maven run nightly, since they download jars. */
 class PeerClientsTest {
-    private static final int KEYS = KvConnection.BATCH_MAX;
+    private static final int KEYS = KvBenchConnection.BATCH_MAX;
 
     @Test
     @Tag("ci")
     void memcachedReturnsWhatWasSet(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            setAndGet(start(children, "memcached", 1), KvConnection.Protocol.MEMCACHED);
+            setAndGet(start(children, "memcached", 1), KvBenchConnection.Protocol.MEMCACHED);
         }
     }
 
@@ -41,7 +41,7 @@ class PeerClientsTest {
     void infinispanReturnsWhatWasSet(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchServer server = start(children, "infinispan", 1);
-            setAndGet(server, KvConnection.Protocol.RESP);
+            setAndGet(server, KvBenchConnection.Protocol.RESP);
             assertThat(LiveHeapHistogram.of(children, server.pid()).bytes())
                     .isBetween(1L << 20, server.residentKib() << 10);
         }
@@ -51,15 +51,15 @@ class PeerClientsTest {
     @Tag("nightly")
     void threeMembersOfHazelcastReturnWhatWasSet(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            setAndGet(start(children, "hazelcast", 3), KvConnection.Protocol.HAZELCAST);
+            setAndGet(start(children, "hazelcast", 3), KvBenchConnection.Protocol.HAZELCAST);
         }
     }
 
     @Test
     void keysHaveThePartitionsThatHazelcastGivesThem() {
         assertThat(LongStream.of(0, 1, 42, 999_999)
-                        .mapToObj(key ->
-                                HazelcastMapClient.partition(RespClient.ascii(LoadRequestEncoder.keyName(key)), 271)))
+                        .mapToObj(key -> HazelcastBenchClient.partition(
+                                BenchRespClient.ascii(LoadRequestEncoder.keyName(key)), 271)))
                 .containsExactly(100, 89, 56, 47);
     }
 
@@ -68,10 +68,10 @@ class PeerClientsTest {
     void kafkaReturnsWholeBatchesAndStartsAgain(@TempDir Path folder) throws Exception {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             int port = start(children, "kafka", 1).port();
-            BrokerClient client = new KafkaStreamClient();
+            BrokerBenchClient client = new KafkaBenchClient();
             client.create(port, "room");
-            try (BrokerPublisher publisher = client.publisher(port, "room");
-                    BrokerConsumer taker = client.taker(port, "room", 100)) {
+            try (BenchPublisher publisher = client.publisher(port, "room");
+                    BenchConsumer taker = client.taker(port, "room", 100)) {
                 assertThat(taker.take()).isZero();
                 for (int count : List.of(100, 100, 512, 16, 16)) {
                     publisher.publish(count);
@@ -88,7 +88,7 @@ class PeerClientsTest {
     void aFolderWithoutTheJarsIsRefused(@TempDir Path folder) throws Exception {
         Files.createFile(folder.resolve("hazelcast-sql-5.7.0.jar"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            BenchServerProvider source = ComparedServerSelection.parse(List.of("hazelcast=" + folder))
+            BenchServerProvider source = CompetitorSelection.parse(List.of("hazelcast=" + folder))
                     .source("hazelcast", children, 1)
                     .orElseThrow();
             assertThatThrownBy(source::version).hasMessageEndingWith("has no hazelcast-VERSION.jar");
@@ -98,9 +98,9 @@ class PeerClientsTest {
         }
     }
 
-    private static void setAndGet(BenchServer server, KvConnection.Protocol protocol) throws IOException {
-        try (KvConnection writer = protocol.connect(server.port());
-                KvConnection reader = protocol.connect(server.port())) {
+    private static void setAndGet(BenchServer server, KvBenchConnection.Protocol protocol) throws IOException {
+        try (KvBenchConnection writer = protocol.connect(server.port());
+                KvBenchConnection reader = protocol.connect(server.port())) {
             assertThat(reader.size()).isZero();
             writer.set(LongStream.range(0, KEYS).toArray(), KEYS);
 
@@ -114,10 +114,10 @@ class PeerClientsTest {
     private static BenchServer start(ChildProcessRegistry children, String name, int members)
             throws IOException, InterruptedException {
         Optional<BenchServerProvider> source =
-                ComparedServerSelection.parse(List.of("auto")).source(name, children, members);
+                CompetitorSelection.parse(List.of("auto")).source(name, children, members);
         assumeTrue(source.isPresent(), name + " is not installed");
-        BenchServer server =
-                source.orElseThrow().launch(LaunchOptions.of(PersistenceMode.EVERYSEC, children.temporaryFolder(name)));
+        BenchServer server = source.orElseThrow()
+                .launch(ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, children.temporaryFolder(name)));
         server.awaitReady(Duration.ofMinutes(5));
         return server;
     }

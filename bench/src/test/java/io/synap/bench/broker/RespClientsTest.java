@@ -17,7 +17,7 @@ class RespClientsTest {
     void synapPublishesABatchAsOneCommandAndOneMessageAsAnother() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(
                         words -> words.getFirst().equals("QPUBLISH") ? bulk("7") : "*2\r\n" + bulk("7") + bulk("8"));
-                BrokerPublisher publisher = new SynapQueueClient().publisher(server.port(), "jobs")) {
+                BenchPublisher publisher = new SynapQueueBenchClient().publisher(server.port(), "jobs")) {
             publisher.publish(2);
             publisher.publish(2);
             publisher.publish(1);
@@ -33,7 +33,7 @@ class RespClientsTest {
                         new ScriptedServer(words -> words.getFirst().equals("QRECEIVE")
                                 ? "*2\r\n" + message("7-1", 1) + message("8-1", 1)
                                 : "*2\r\n:1\r\n:1\r\n");
-                BrokerConsumer taker = new SynapQueueClient().taker(server.port(), "jobs", 32)) {
+                BenchConsumer taker = new SynapQueueBenchClient().taker(server.port(), "jobs", 32)) {
             assertThat(taker.take()).isEqualTo(2);
 
             assertThat(server.commands())
@@ -46,11 +46,11 @@ class RespClientsTest {
     @Test
     void anEmptyQueueGivesNothingAndARedeliveryFails() throws IOException, InterruptedException {
         try (ScriptedServer empty = new ScriptedServer(_ -> "*-1\r\n");
-                BrokerConsumer taker = new SynapQueueClient().taker(empty.port(), "jobs", 32)) {
+                BenchConsumer taker = new SynapQueueBenchClient().taker(empty.port(), "jobs", 32)) {
             assertThat(taker.take()).isZero();
         }
         try (ScriptedServer again = new ScriptedServer(_ -> "*1\r\n" + message("7-2", 2));
-                BrokerConsumer taker = new SynapQueueClient().taker(again.port(), "jobs", 32)) {
+                BenchConsumer taker = new SynapQueueBenchClient().taker(again.port(), "jobs", 32)) {
             assertThatThrownBy(() -> taker.take())
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageContaining("delivered 2 times");
@@ -60,7 +60,7 @@ class RespClientsTest {
     @Test
     void anErrorReplyIsThrownWithItsText() throws IOException {
         try (ScriptedServer server = new ScriptedServer(_ -> "-QUEUENOTFOUND no such queue\r\n");
-                BrokerPublisher publisher = new SynapQueueClient().publisher(server.port(), "jobs")) {
+                BenchPublisher publisher = new SynapQueueBenchClient().publisher(server.port(), "jobs")) {
             assertThatThrownBy(() -> publisher.publish(32))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageContaining("QUEUENOTFOUND no such queue");
@@ -74,7 +74,7 @@ class RespClientsTest {
                     case "LMOVE" -> left.isEmpty() ? "$-1\r\n" : left.removeFirst();
                     default -> "+OK\r\n";
                 });
-                BrokerConsumer taker = new RedisListClient().taker(server.port(), "jobs", 3)) {
+                BenchConsumer taker = new RedisListBenchClient().taker(server.port(), "jobs", 3)) {
             assertThat(taker.take()).isEqualTo(2);
 
             List<String> move = List.of("LMOVE", "jobs", "jobs:taken:1", "LEFT", "RIGHT");
@@ -86,7 +86,7 @@ class RespClientsTest {
     @Test
     void eventsAreAppendedInAPipelineWithAReplyEach() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(_ -> bulk("1-1"));
-                BrokerPublisher publisher = new RespStreamClient().publisher(server.port(), "room")) {
+                BenchPublisher publisher = new RespStreamBenchClient().publisher(server.port(), "room")) {
             publisher.publish(2);
 
             List<String> add = List.of("XADD", "room", "*", "data", PAYLOAD);
@@ -98,7 +98,7 @@ class RespClientsTest {
     void aReaderContinuesAfterTheLastEventAndRestartsAtTheEnd() throws IOException, InterruptedException {
         try (ScriptedServer server = new ScriptedServer(words ->
                         words.get(2).equals("-") ? "*2\r\n" + event("1-1") + event("1-2") : "*1\r\n" + event("2-1"));
-                BrokerConsumer reader = new RespStreamClient().taker(server.port(), "room", 2)) {
+                BenchConsumer reader = new RespStreamBenchClient().taker(server.port(), "room", 2)) {
             assertThat(reader.take()).isEqualTo(2);
             assertThat(reader.take()).isEqualTo(1);
             assertThat(reader.take()).isEqualTo(2);
@@ -110,7 +110,7 @@ class RespClientsTest {
     @Test
     void aMessageThatWasNeverSentFails() throws IOException {
         try (ScriptedServer server = new ScriptedServer(_ -> bulk("x".repeat(100)));
-                BrokerConsumer taker = new RedisListClient().taker(server.port(), "jobs", 1)) {
+                BenchConsumer taker = new RedisListBenchClient().taker(server.port(), "jobs", 1)) {
             assertThatThrownBy(() -> taker.take()).isInstanceOf(MeasurementException.class);
         }
     }

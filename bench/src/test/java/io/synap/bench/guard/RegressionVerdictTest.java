@@ -19,7 +19,8 @@ class RegressionVerdictTest {
     private static final MachineInfo MACHINE =
             new MachineInfo("CPU", 2, "Linux", "25", "Redis 7", "ext4", "2026-01-02");
     private static final Map<String, String> VERSIONS = Map.of("redis", "Redis 7");
-    private static final TrialResult BROKEN = new TrialResult.Failed(true, "error reply: <b>`@all`</b>\nmore");
+    private static final RegressionTrialResult BROKEN =
+            new RegressionTrialResult.Failed(true, "error reply: <b>`@all`</b>\nmore");
 
     @Test
     void aFamilyThatIsFineRunsOnce() {
@@ -73,7 +74,7 @@ class RegressionVerdictTest {
 
     @Test
     void driftWarnsOrFailsOrIsOnlyShown() {
-        TrialResult drifted = run(1, 1, 1.3);
+        RegressionTrialResult drifted = run(1, 1, 1.3);
 
         assertThat(verdict(RegressionSeverity.WARNING, drifted).isOpen()).isFalse();
         assertThat(verdict(RegressionSeverity.WARNING, drifted).severity()).isEqualTo(RegressionSeverity.WARNING);
@@ -85,8 +86,8 @@ class RegressionVerdictTest {
 
     @Test
     void onlyThisBuildFailsByBreakingTwice() {
-        TrialResult other = new TrialResult.Failed(false, "unknown command");
-        TrialResult fine = run(1, 1, 1);
+        RegressionTrialResult other = new RegressionTrialResult.Failed(false, "unknown command");
+        RegressionTrialResult fine = run(1, 1, 1);
 
         assertThat(report(verdict(RegressionSeverity.FINE, BROKEN, BROKEN)).exitCode())
                 .isEqualTo(3);
@@ -131,10 +132,10 @@ class RegressionVerdictTest {
     private static RegressionVerdict afterCpu(double... factors) {
         return verdict(
                 RegressionSeverity.CRITICAL,
-                DoubleStream.of(factors).mapToObj(cpu -> run(cpu, 1, 1)).toArray(TrialResult[]::new));
+                DoubleStream.of(factors).mapToObj(cpu -> run(cpu, 1, 1)).toArray(RegressionTrialResult[]::new));
     }
 
-    private static RegressionVerdict verdict(RegressionSeverity driftMax, TrialResult... runs) {
+    private static RegressionVerdict verdict(RegressionSeverity driftMax, RegressionTrialResult... runs) {
         return new RegressionVerdict(
                 "kv",
                 List.of(runs),
@@ -142,8 +143,8 @@ class RegressionVerdictTest {
                 new RegressionVerdict.Rules(3, RegressionSeverity.CRITICAL, driftMax));
     }
 
-    private static TrialResult run(double cpu, double time, double redis) {
-        return new TrialResult.Measured(
+    private static RegressionTrialResult run(double cpu, double time, double redis) {
+        return new RegressionTrialResult.Measured(
                 new PairedRun.Result(about(cpu), about(time), 1, cpu), Map.of("redis", about(redis)));
     }
 

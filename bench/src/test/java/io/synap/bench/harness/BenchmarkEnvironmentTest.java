@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchmarkEnvironmentTest {
     @Test
     void everySecondRoundIsReversed(@TempDir Path folder) {
-        WorkloadSettings settings = new WorkloadSettings(2, true, 0, 0, Duration.ZERO, Duration.ZERO, 0);
+        BenchWorkloadSettings settings = new BenchWorkloadSettings(2, true, 0, 0, Duration.ZERO, Duration.ZERO, 0);
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             BenchmarkEnvironment stage = new BenchmarkEnvironment(
                     children, new RedisLauncher(children), List.of(), settings, new PrintWriter(new StringWriter()));
@@ -35,7 +35,8 @@ class BenchmarkEnvironmentTest {
 
     @Test
     void valkeyHasTheTargetsOfRedisUnderItsOwnIds() {
-        SampleCollector samples = new SampleCollector("p64.set.p64.cpu", "", "", SampleCollector.Comparison.REDIS);
+        BenchSampleCollector samples =
+                new BenchSampleCollector("p64.set.p64.cpu", "", "", BenchSampleCollector.Comparison.REDIS);
         for (String server : List.of("synap", "redis", "valkey", "other")) {
             samples.add(server, 1);
         }

@@ -16,7 +16,7 @@ class RespReplyScannerTest {
     @Test
     void repliesAreTheSameInWhateverPiecesTheyArrive() {
         for (int piece = 1; piece <= REPLIES.length; piece++) {
-            List<ControlCommandReply.Kind> kinds = new ArrayList<>();
+            List<BenchRespReply.Kind> kinds = new ArrayList<>();
             RespReplyScanner scanner = new RespReplyScanner(kinds::add);
             for (int at = 0; at < REPLIES.length; at += piece) {
                 scanner.scan(ByteBuffer.wrap(REPLIES, at, Math.min(piece, REPLIES.length - at)));
@@ -24,14 +24,14 @@ class RespReplyScannerTest {
 
             assertThat(kinds)
                     .containsExactly(
-                            ControlCommandReply.Kind.TEXT,
-                            ControlCommandReply.Kind.TEXT,
-                            ControlCommandReply.Kind.NIL,
-                            ControlCommandReply.Kind.NIL,
-                            ControlCommandReply.Kind.TEXT,
-                            ControlCommandReply.Kind.ERROR,
-                            ControlCommandReply.Kind.ERROR,
-                            ControlCommandReply.Kind.TEXT);
+                            BenchRespReply.Kind.TEXT,
+                            BenchRespReply.Kind.TEXT,
+                            BenchRespReply.Kind.NIL,
+                            BenchRespReply.Kind.NIL,
+                            BenchRespReply.Kind.TEXT,
+                            BenchRespReply.Kind.ERROR,
+                            BenchRespReply.Kind.ERROR,
+                            BenchRespReply.Kind.TEXT);
             assertThat(scanner.errors()).isEqualTo(2);
             assertThat(scanner.firstError()).isEqualTo("ERR no");
         }

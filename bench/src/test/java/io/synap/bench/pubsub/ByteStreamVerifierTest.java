@@ -57,7 +57,7 @@ class ByteStreamVerifierTest {
         expected.receive(bytes("PING\nMSG 1 one\nPI"));
         expected.receive(bytes("NG\nPING\nMSG 2 "));
         assertThat(expected.items()).isEqualTo(1);
-        assertThat(expected.interjections()).isEqualTo(3);
+        assertThat(expected.pingCount()).isEqualTo(3);
 
         assertThatThrownBy(() -> expected.receive(bytes("PING\n"))).isInstanceOf(MeasurementException.class);
     }
@@ -70,7 +70,7 @@ class ByteStreamVerifierTest {
         expected.receive(bytes("ONG\n"));
 
         assertThat(expected.items()).isEqualTo(2);
-        assertThat(expected.interjections()).isEqualTo(1);
+        assertThat(expected.pingCount()).isEqualTo(1);
     }
 
     private static ByteBuffer bytes(String text) {

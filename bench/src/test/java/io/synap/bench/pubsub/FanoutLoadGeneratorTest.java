@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.BenchServerProvider;
-import io.synap.bench.server.LaunchOptions;
 import io.synap.bench.server.NatsLauncher;
-import io.synap.bench.server.PersistenceMode;
 import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.server.ServerLaunchOptions;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MeasurementException;
@@ -31,7 +31,8 @@ class FanoutLoadGeneratorTest {
     @Test
     void everyDeliveryIsCounted() throws IOException, InterruptedException {
         try (FakePubSubServer server = new FakePubSubServer(0)) {
-            FanoutLoadGenerator.Outcome outcome = run(PubSubTopology.oneChannel(), 3, new RespDialect(), server.port());
+            FanoutLoadGenerator.Outcome outcome =
+                    run(PubSubBenchTopology.oneChannel(), 3, new RespPubSubProtocol(), server.port());
             assertThat(outcome.deliveries()).isEqualTo(server.deliveries()).isPositive();
             assertThat(outcome.cost().perSecond()).isPositive();
         }
@@ -40,7 +41,7 @@ class FanoutLoadGeneratorTest {
     @Test
     void aDeliveryThatIsLostFailsTheRun() throws IOException {
         try (FakePubSubServer server = new FakePubSubServer(100)) {
-            assertThatThrownBy(() -> runUntilFailure(PubSubTopology.channels(32), 1, server))
+            assertThatThrownBy(() -> runUntilFailure(PubSubBenchTopology.channels(32), 1, server))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageStartingWith("the received data differs");
         }
@@ -49,7 +50,7 @@ class FanoutLoadGeneratorTest {
     @Test
     void aServerThatEndsFailsTheRun() throws IOException {
         FakePubSubServer server = new FakePubSubServer(-100);
-        assertThatThrownBy(() -> runUntilFailure(PubSubTopology.oneChannel(), 2, server))
+        assertThatThrownBy(() -> runUntilFailure(PubSubBenchTopology.oneChannel(), 2, server))
                 .isInstanceOf(IOException.class);
         server.close();
     }
@@ -59,7 +60,7 @@ class FanoutLoadGeneratorTest {
     void redisDeliversAsExpected() throws IOException, InterruptedException {
         assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            everySubject(new RedisLauncher(children), new RespDialect());
+            everySubject(new RedisLauncher(children), new RespPubSubProtocol());
         }
     }
 
@@ -68,30 +69,32 @@ class FanoutLoadGeneratorTest {
     void natsDeliversAsExpected() throws IOException, InterruptedException {
         assumeTrue(ExecutableFinder.installed(NatsLauncher.PROGRAM));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            everySubject(new NatsLauncher(children, Path.of(NatsLauncher.PROGRAM)), new NatsDialect());
+            everySubject(new NatsLauncher(children, Path.of(NatsLauncher.PROGRAM)), new NatsPubSubProtocol());
         }
     }
 
-    private void everySubject(BenchServerProvider source, PubSubDialect dialect)
+    private void everySubject(BenchServerProvider source, PubSubBenchProtocol dialect)
             throws IOException, InterruptedException {
-        try (BenchServer server = source.launch(LaunchOptions.of(PersistenceMode.NONE, folder))) {
+        try (BenchServer server = source.launch(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder))) {
             server.awaitReady(Duration.ofSeconds(30));
-            for (PubSubTopology subject :
-                    List.of(PubSubTopology.oneChannel(), PubSubTopology.patterns(200), PubSubTopology.channels(320))) {
+            for (PubSubBenchTopology subject : List.of(
+                    PubSubBenchTopology.oneChannel(),
+                    PubSubBenchTopology.patterns(200),
+                    PubSubBenchTopology.channels(320))) {
                 assertThat(run(subject, 4, dialect, server.port()).deliveries()).isPositive();
             }
         }
     }
 
-    private static void runUntilFailure(PubSubTopology subject, int subscribers, FakePubSubServer server)
+    private static void runUntilFailure(PubSubBenchTopology subject, int subscribers, FakePubSubServer server)
             throws IOException, InterruptedException {
         FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
                 subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
-        var _ = new FanoutLoadGenerator(plan, new RespDialect(), server.port(), () -> 0).run();
+        var _ = new FanoutLoadGenerator(plan, new RespPubSubProtocol(), server.port(), () -> 0).run();
     }
 
     private static FanoutLoadGenerator.Outcome run(
-            PubSubTopology subject, int subscribers, PubSubDialect dialect, int port)
+            PubSubBenchTopology subject, int subscribers, PubSubBenchProtocol dialect, int port)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(

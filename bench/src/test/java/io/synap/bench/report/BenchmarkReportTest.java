@@ -25,7 +25,7 @@ class BenchmarkReportTest {
                     new LineChartData.Line(
                             "a|b",
                             List.of(new LineChartData.Point(30_000, 0), new LineChartData.Point(Double.NaN, 1)))));
-    private static final BenchmarkRowResult LATENCY = new BenchmarkRowResult.Measured(
+    private static final BenchScenarioResult LATENCY = new BenchScenarioResult.Measured(
             "latency",
             List.of(),
             List.of(),
@@ -48,7 +48,7 @@ class BenchmarkReportTest {
                 .isEqualTo(Map.of(
                         BenchmarkSuite.KV, results(LATENCY), BenchmarkSuite.QUEUE, ExampleResults.amongSeveral()));
         assertThat(BenchmarkResultsFile.read(file).rows())
-                .extracting(BenchmarkRowResult::row)
+                .extracting(BenchScenarioResult::row)
                 .containsExactly("latency", "everysec");
     }
 
@@ -62,7 +62,7 @@ class BenchmarkReportTest {
 
         assertThat(BenchmarkResultsFile.readSuites(file)).containsOnlyKeys(BenchmarkSuite.QUEUE);
         assertThat(BenchmarkResultsFile.read(file).rows())
-                .containsExactly(new BenchmarkRowResult.Measured("everysec", List.of(), List.of("n")));
+                .containsExactly(new BenchScenarioResult.Measured("everysec", List.of(), List.of("n")));
     }
 
     @Test
@@ -78,22 +78,22 @@ class BenchmarkReportTest {
 
     @Test
     void aRowThatIsMeasuredAgainReplacesItsFailures() throws IOException {
-        BenchmarkRowResult other = new BenchmarkRowResult.Skipped("http", "no wrk");
-        SuiteResults first = results(
-                new BenchmarkRowResult.Skipped("latency", "x"),
-                new BenchmarkRowResult.Failed("latency with redis", "x"),
+        BenchScenarioResult other = new BenchScenarioResult.Skipped("http", "no wrk");
+        BenchSuiteResults first = results(
+                new BenchScenarioResult.Skipped("latency", "x"),
+                new BenchScenarioResult.Failed("latency with redis", "x"),
                 other);
 
         assertThat(first.updatedBy(results(LATENCY)).rows()).containsExactly(LATENCY, other);
         MachineInfo larger = new MachineInfo("Some CPU", 16, "", "", "", "", "");
-        assertThatThrownBy(() -> first.updatedBy(new SuiteResults(larger, "", List.of())))
+        assertThatThrownBy(() -> first.updatedBy(new BenchSuiteResults(larger, "", List.of())))
                 .hasMessageContaining("different machines");
     }
 
     @Test
     void textFromServersStaysText() throws IOException {
         BenchmarkReport report =
-                report(BenchmarkSuite.KV, results(LATENCY, new BenchmarkRowResult.Failed("p1", "<script>\n# [a](b)")));
+                report(BenchmarkSuite.KV, results(LATENCY, new BenchScenarioResult.Failed("p1", "<script>\n# [a](b)")));
         report.writeManual(folder);
         report.writeHtml(folder.resolve("page.html"));
 
@@ -133,11 +133,11 @@ class BenchmarkReportTest {
                 .containsExactly(-4.0, -2.0, 0.0, 2.0, 4.0, 6.0, 8.0);
     }
 
-    private static SuiteResults results(BenchmarkRowResult... rows) {
-        return new SuiteResults(ExampleResults.results().machine(), "./synap bench kv", List.of(rows));
+    private static BenchSuiteResults results(BenchScenarioResult... rows) {
+        return new BenchSuiteResults(ExampleResults.results().machine(), "./synap bench kv", List.of(rows));
     }
 
-    private static BenchmarkReport report(BenchmarkSuite suite, SuiteResults results) throws IOException {
+    private static BenchmarkReport report(BenchmarkSuite suite, BenchSuiteResults results) throws IOException {
         BenchmarkReport report = new BenchmarkReport();
         report.add(suite, results);
         return report;

@@ -11,16 +11,16 @@ final class ExampleResults {
     private ExampleResults() {}
 
     static BenchmarkMetric figure(
-            String id, MetricDirection better, PerformanceTarget target, SampleSeries ours, SampleSeries theirs) {
+            String id, MetricDirection better, PerformanceTarget target, BenchSamples ours, BenchSamples theirs) {
         return new BenchmarkMetric(id, id, "unit", better, target, true, ours, "Redis", theirs);
     }
 
     /** One measurement compared with two other servers, and one of Synap only. */
-    static SuiteResults amongSeveral() {
-        return new SuiteResults(
+    static BenchSuiteResults amongSeveral() {
+        return new BenchSuiteResults(
                 MACHINE,
                 "./synap bench queue",
-                List.of(new BenchmarkRowResult.Measured(
+                List.of(new BenchScenarioResult.Measured(
                         "everysec",
                         List.of(
                                 through("rabbitmq-quorum", "RabbitMQ quorum", 20_000),
@@ -29,8 +29,8 @@ final class ExampleResults {
                                         "queue.memory.bytes",
                                         MetricDirection.LOWER,
                                         new PerformanceTarget.Own(180),
-                                        SampleSeries.of(171.3),
-                                        SampleSeries.NONE)),
+                                        BenchSamples.of(171.3),
+                                        BenchSamples.NONE)),
                         List.of())));
     }
 
@@ -42,12 +42,12 @@ final class ExampleResults {
                 MetricDirection.HIGHER,
                 PerformanceTarget.none(),
                 true,
-                SampleSeries.of(400_000),
+                BenchSamples.of(400_000),
                 peer,
-                SampleSeries.of(theirs));
+                BenchSamples.of(theirs));
     }
 
-    static SuiteResults results() {
+    static BenchSuiteResults results() {
         BenchmarkMetric speed = new BenchmarkMetric(
                 "p64.set.p64.throughput",
                 "SET, pipeline 64",
@@ -55,9 +55,9 @@ final class ExampleResults {
                 MetricDirection.HIGHER,
                 new PerformanceTarget.Ratio(2),
                 true,
-                SampleSeries.of(1_999_000, 2_000_000, 2_100_000),
+                BenchSamples.of(1_999_000, 2_000_000, 2_100_000),
                 "Redis",
-                SampleSeries.of(800_000));
+                BenchSamples.of(800_000));
         BenchmarkMetric cost = new BenchmarkMetric(
                 "p64.set.p64.cpu",
                 "SET, pipeline 64",
@@ -65,9 +65,9 @@ final class ExampleResults {
                 MetricDirection.LOWER,
                 new PerformanceTarget.Ratio(0.6),
                 true,
-                SampleSeries.of(0.65),
+                BenchSamples.of(0.65),
                 "Redis",
-                SampleSeries.of(1));
+                BenchSamples.of(1));
         BenchmarkMetric start = new BenchmarkMetric(
                 "restart.empty",
                 "empty start <first answer>",
@@ -75,16 +75,16 @@ final class ExampleResults {
                 MetricDirection.LOWER,
                 new PerformanceTarget.Own(1500),
                 true,
-                SampleSeries.of(612.4),
+                BenchSamples.of(612.4),
                 "Redis",
-                SampleSeries.NONE);
-        return new SuiteResults(
+                BenchSamples.NONE);
+        return new BenchSuiteResults(
                 MACHINE,
                 "./synap bench kv",
                 List.of(
-                        new BenchmarkRowResult.Measured("p64", List.of(speed, cost), List.of()),
-                        new BenchmarkRowResult.Measured("restart", List.of(start), List.of("a note")),
-                        new BenchmarkRowResult.Skipped("http", "wrk is not installed"),
-                        new BenchmarkRowResult.Failed("always", "error reply: ERR full")));
+                        new BenchScenarioResult.Measured("p64", List.of(speed, cost), List.of()),
+                        new BenchScenarioResult.Measured("restart", List.of(start), List.of("a note")),
+                        new BenchScenarioResult.Skipped("http", "wrk is not installed"),
+                        new BenchScenarioResult.Failed("always", "error reply: ERR full")));
     }
 }

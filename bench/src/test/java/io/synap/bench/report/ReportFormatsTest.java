@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReportFormatsTest {
     @Test
     void consoleTableIsAligned() {
-        assertThat(ConsoleTable.render(ExampleResults.results())).isEqualTo("""
+        assertThat(TextResultsWriter.render(ExampleResults.results())).isEqualTo("""
               figure                      unit            ours          Redis   ratio  at least
             p64
               SET, pipeline 64            op/s       2,000,000  ±3 %  800,000  2.50 ×  ≥ 2.00 ×  ✓
@@ -31,7 +31,7 @@ class ReportFormatsTest {
 
     @Test
     void severalPeersAreNamedInTheLines() {
-        assertThat(ConsoleTable.render(ExampleResults.amongSeveral())).isEqualTo("""
+        assertThat(TextResultsWriter.render(ExampleResults.amongSeveral())).isEqualTo("""
               figure                                    unit      ours   theirs    ratio  at least
             everysec
               publish, receive, ack vs RabbitMQ quorum  msg/s  400,000   20,000  20.00 ×
@@ -65,10 +65,10 @@ class ReportFormatsTest {
 
     @Test
     void withoutPeersThereIsNoChart() {
-        SuiteResults alone = new SuiteResults(
+        BenchSuiteResults alone = new BenchSuiteResults(
                 ExampleResults.results().machine(),
                 "./synap bench ws",
-                List.of(new BenchmarkRowResult.Skipped("queue", "no queues")));
+                List.of(new BenchScenarioResult.Skipped("queue", "no queues")));
 
         assertThat(MarkdownResultsWriter.render(BenchmarkSuite.WEBSOCKET, alone, "ws.svg"))
                 .startsWith("# Benchmarks: WebSockets\n\nSynap alone, measured with `./synap bench ws`.\n")

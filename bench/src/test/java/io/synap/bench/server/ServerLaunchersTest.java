@@ -28,7 +28,8 @@ class ServerLaunchersTest {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             SynapLauncher source = new SynapLauncher(children, Path.of("/opt/synap"), List.of("memory.max=2g"));
 
-            assertThat(source.command(LaunchOptions.of(PersistenceMode.ALWAYS, Path.of("/data")), 7001, 7002))
+            assertThat(source.command(
+                            ServerLaunchOptions.of(BenchPersistenceMode.ALWAYS, Path.of("/data")), 7001, 7002))
                     .containsExactly(
                             "/opt/synap/synap",
                             "server",
@@ -52,7 +53,7 @@ class ServerLaunchersTest {
         Path config = Files.createFile(folder.resolve("config.yml"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             assertThat(new SynapLauncher(children, folder, List.of())
-                            .command(LaunchOptions.of(PersistenceMode.NONE, folder), 7001, 7002))
+                            .command(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder), 7001, 7002))
                     .containsSequence("--config", config.toString());
         }
     }
@@ -71,7 +72,9 @@ class ServerLaunchersTest {
     @Test
     void redisNeverSavesByItself() {
         assertThat(RedisLauncher.command(
-                        Path.of("redis-server"), LaunchOptions.of(PersistenceMode.EVERYSEC, Path.of("/data")), 7001))
+                        Path.of("redis-server"),
+                        ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),
+                        7001))
                 .containsSequence("--save", "", "--appendonly", "yes", "--appendfsync", "everysec");
     }
 
@@ -97,11 +100,15 @@ class ServerLaunchersTest {
     @Test
     void natsKeepsItsStreamsInTheRowsFolder() {
         assertThat(NatsLauncher.command(
-                        Path.of("nats-server"), LaunchOptions.of(PersistenceMode.EVERYSEC, Path.of("/data")), 7001))
+                        Path.of("nats-server"),
+                        ServerLaunchOptions.of(BenchPersistenceMode.EVERYSEC, Path.of("/data")),
+                        7001))
                 .containsExactly(
                         "nats-server", "--addr", "127.0.0.1", "--port", "7001", "--jetstream", "--store_dir", "/data");
         assertThat(NatsLauncher.command(
-                        Path.of("nats-server"), LaunchOptions.of(PersistenceMode.NONE, Path.of("/data")), 7001))
+                        Path.of("nats-server"),
+                        ServerLaunchOptions.of(BenchPersistenceMode.NONE, Path.of("/data")),
+                        7001))
                 .containsExactly("nats-server", "--addr", "127.0.0.1", "--port", "7001");
     }
 
@@ -140,7 +147,7 @@ class ServerLaunchersTest {
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder);
                 BenchServer server = new SynapLauncher(children, folder, List.of())
-                        .launch(LaunchOptions.of(PersistenceMode.NONE, folder))) {
+                        .launch(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder))) {
 
             assertThatThrownBy(() -> server.awaitReady(TIMEOUT))
                     .isInstanceOf(MeasurementException.class)

@@ -92,7 +92,7 @@ class AckedWriteVerifierTest {
 
     @Test
     void killExcusesOnlyItsOwnTime() {
-        PlannedOutages outages = new PlannedOutages();
+        SoakOutageWindows outages = new SoakOutageWindows();
         outages.begin(100 * SECOND);
         assertThat(outages.disturbed(500 * SECOND, 501 * SECOND)).isTrue();
         outages.end(105 * SECOND);

@@ -2,7 +2,7 @@ package io.synap.bench.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.bench.report.BenchmarkRowResult;
+import io.synap.bench.report.BenchScenarioResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -87,12 +87,12 @@ class GaugeDriftTest {
         }
         SoakPlan plan = new SoakPlan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, 1);
         SoakContext run = new SoakContext(
-                plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
+                plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
-        List<BenchmarkRowResult> rows = new SoakVerdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();
+        List<BenchScenarioResult> rows = new SoakVerdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();
 
         assertThat(rows.getLast())
-                .isEqualTo(new BenchmarkRowResult.Failed(
+                .isEqualTo(new BenchScenarioResult.Failed(
                         "soak", "heap after GC of first keeps growing: 34.0, 44.0, 54.0 MiB [Leaked in first]"));
     }
 

@@ -15,7 +15,7 @@ class SoakVerdictTest {
     private final SoakPlan plan =
             new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 160, Optional.empty(), true, false, 1);
     private final SoakContext run = new SoakContext(
-            plan, List.of(), new PlannedOutages(), new SoakFindings(_ -> {}), new StepLatencyRecorder());
+            plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
     @Test
     void aFamilyThatIsFarBehindIsAFaultAlthoughItsLatencyDoesNotGrow() {

@@ -35,7 +35,7 @@ class CpuPinningTest {
     @Tag("ci")
     void aServerRunsOnItsCpus(@TempDir Path folder) throws IOException, InterruptedException {
         assumeTrue(ExecutableFinder.installed("taskset"));
-        int cpu = CpuPinning.parse(ProcFile.allowedCpus()).getLast();
+        int cpu = CpuPinning.parse(ProcFsReader.allowedCpus()).getLast();
         try (ChildProcessRegistry children =
                 new ChildProcessRegistry(folder, new CpuPinning(List.of(cpu), List.of()))) {
             assertThat(children.start(new ProcessBuilder("cat", "/proc/self/status"))

@@ -110,7 +110,7 @@ final class TinyWebSocketServer implements AutoCloseable {
                 }
             }
             String answer = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                    + "Sec-WebSocket-Accept: " + UpgradedWebSocket.accept(key) + "\r\n\r\n";
+                    + "Sec-WebSocket-Accept: " + WebSocketUpgradeResult.accept(key) + "\r\n\r\n";
             socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
             Client client = new Client(socket);
             clients.add(client);

@@ -27,7 +27,7 @@ class WebSocketFrameDecoderTest {
 
     @Test
     void acceptsTheKeyOfTheStandardsExample() {
-        assertThat(UpgradedWebSocket.accept("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+        assertThat(WebSocketUpgradeResult.accept("dGhlIHNhbXBsZSBub25jZQ==")).isEqualTo("s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
     }
 
     @Test

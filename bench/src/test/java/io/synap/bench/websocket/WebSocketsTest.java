@@ -109,8 +109,8 @@ class WebSocketsTest {
         }
     }
 
-    private static QueueSubscriber subscriber(int port) {
-        return new QueueSubscriber(new QueueSubscriber.Plan(port, "/ws", "jobs", 100, 1_000));
+    private static WebSocketQueueLoad subscriber(int port) {
+        return new WebSocketQueueLoad(new WebSocketQueueLoad.Plan(port, "/ws", "jobs", 100, 1_000));
     }
 
     /** Delivers batches, each after the previous one was acknowledged. Thread-safe. */

@@ -1,12 +1,12 @@
 package io.synap.cli.collection;
 
+import io.synap.cli.command.CliCommand;
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliCommandNode;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.CommandGroup;
-import io.synap.cli.command.CommandNode;
-import io.synap.cli.command.ResultPrinter;
-import io.synap.protocol.table.FieldType;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.protocol.table.RespArgumentType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMappings;
@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 
 /** A command for each of {@link RespCommandMappings}: its required fields are arguments, and the others are options. Stateless. */
 public final class CollectionCliCommands {
-    private static final Set<FieldType> REPEATED =
-            EnumSet.of(FieldType.KEYS, FieldType.VALUES, FieldType.OCTETS, FieldType.PAIRS);
+    private static final Set<RespArgumentType> REPEATED =
+            EnumSet.of(RespArgumentType.KEYS, RespArgumentType.VALUES, RespArgumentType.OCTETS, RespArgumentType.PAIRS);
 
     /** The ranges of bitmaps count bytes, as in Redis. The server's default is bits. */
     private static final CliParameter<String> BITMAP_UNIT = CliParameter.choice(
@@ -31,7 +31,7 @@ public final class CollectionCliCommands {
     private CollectionCliCommands() {}
 
     /** Adds a group for each family. */
-    public static void addTo(Map<String, Supplier<CommandNode>> all) {
+    public static void addTo(Map<String, Supplier<CliCommandNode>> all) {
         all.put("hash", () -> withStats("hash", "Use hashes: fields with values."));
         all.put("list", () -> withStats("list", "Use lists."));
         all.put("set", () -> withStats("set", "Use sets."));
@@ -42,18 +42,18 @@ public final class CollectionCliCommands {
         all.put("script", CollectionCliCommands::scripts);
     }
 
-    private static CommandGroup withStats(String family, String description) {
-        CommandGroup group = group(family, description);
+    private static CliCommandGroup withStats(String family, String description) {
+        CliCommandGroup group = group(family, description);
         group.command("stats", "Print figures about all keys of this type.")
-                .calls(family + ".stats", ResultPrinter.result());
+                .calls(family + ".stats", CliResultPrinter.result());
         return group;
     }
 
-    private static CommandGroup scripts() {
-        CommandGroup group = group("script", "Run Lua scripts and transactions.");
-        group.command("flush", "Empty the cache of scripts.").calls("script.flush", ResultPrinter.result());
+    private static CliCommandGroup scripts() {
+        CliCommandGroup group = group("script", "Run Lua scripts and transactions.");
+        group.command("flush", "Empty the cache of scripts.").calls("script.flush", CliResultPrinter.result());
         group.command("kill", "Stop the long scripts that have not written.")
-                .calls("script.kill", ResultPrinter.result());
+                .calls("script.kill", CliResultPrinter.result());
         group.command("transaction", "Execute several commands as one. Exit code 1 if a watched key has changed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(CliParameter.json("--watch JSON", "watch", "The version that each of these keys must have."))
@@ -61,15 +61,15 @@ public final class CollectionCliCommands {
                         "--watch-rooms JSON", "watch_rooms", "The next offset that each of these rooms must have."))
                 .calls(
                         "transaction.run",
-                        ResultPrinter.result()
+                        CliResultPrinter.result()
                                 .okIf(result -> result.get("success").flag()));
         return group;
     }
 
-    private static CommandGroup group(String family, String description) {
-        CommandGroup group = new CommandGroup(family, description);
+    private static CliCommandGroup group(String family, String description) {
+        CliCommandGroup group = new CliCommandGroup(family, description);
         RespCommandMapping previous = null;
-        ClientCommand command = null;
+        CliCommand command = null;
         for (RespCommandMapping row : RespCommandMappings.ALL) {
             if (row.name().startsWith(family + ".")) {
                 String verb = row.name().substring(family.length() + 1).replace('_', '-');
@@ -85,7 +85,7 @@ public final class CollectionCliCommands {
         return group;
     }
 
-    private static void complete(ClientCommand command, RespCommandMapping row) {
+    private static void complete(CliCommand command, RespCommandMapping row) {
         List<Argument> fields = row.fields();
         boolean restTaken = false;
         for (int i = 0; i < fields.size(); i++) {
@@ -101,8 +101,8 @@ public final class CollectionCliCommands {
             } else if (row.name().startsWith("bitmap.") && field.name().equals("unit")) {
                 command.with(BITMAP_UNIT);
             } else {
-                String option =
-                        "--" + field.name().replace('_', '-') + (field.type() == FieldType.FLAG ? "" : " " + label);
+                String option = "--" + field.name().replace('_', '-')
+                        + (field.type() == RespArgumentType.FLAG ? "" : " " + label);
                 command.with(field.required() ? parameter(option, field).required() : parameter(option, field));
             }
         }
@@ -113,8 +113,8 @@ public final class CollectionCliCommands {
         command.calls(
                 row.name(),
                 first.form() == RespReplyConversion.INTEGER
-                        ? ResultPrinter.number(first.name())
-                        : ResultPrinter.result());
+                        ? CliResultPrinter.number(first.name())
+                        : CliResultPrinter.result());
     }
 
     private static CliParameter<?> parameter(String synopsis, Argument field) {

@@ -39,7 +39,7 @@ public record CliCredentials(String user, String secret) {
         return !secret.isEmpty();
     }
 
-    /** Lets further commands log in the same way. A password that was typed stays with the {@link ClientConnectionCache}. */
+    /** Lets further commands log in the same way. A password that was typed stays with the {@link CliClientCache}. */
     public void addTo(Map<String, String> environment) {
         environment.put(USER, user);
         environment.put(KEY, user.isEmpty() ? secret : "");

@@ -18,8 +18,8 @@ import picocli.CommandLine.ParameterException;
 public final class CliErrorReporter {
     private final AnsiStyle style;
 
-    public CliErrorReporter(CommandContext context) {
-        this.style = GlobalOptions.style(ColorChoice.AUTO, context.terminal().err(), context.environment());
+    public CliErrorReporter(CliContext context) {
+        this.style = GlobalCliOptions.style(ColorChoice.AUTO, context.terminal().err(), context.environment());
     }
 
     public boolean isColored() {
@@ -31,7 +31,7 @@ public final class CliErrorReporter {
         return switch (failure) {
             case SynapClientException known ->
                 print(line.getErr(), known.code() + " " + known.detail(), hintOf(known), ExitCodes.of(known));
-            case ParameterException wrong -> UsageErrors.report(wrong, this);
+            case ParameterException wrong -> UsageErrorReporter.report(wrong, this);
             case UncheckedIOException io -> report(Objects.requireNonNull(io.getCause()), line);
             case IOException io -> report(io, line);
             case InterruptedException _ -> ExitCodes.INTERRUPTED;

@@ -109,7 +109,7 @@ public final class CliHttpClient {
      * @throws UncheckedIOException if the target fails
      */
     public static long download(
-            CliInvocation run, String path, RequestBuilder arguments, OutputStream target, Duration timeout) {
+            CliInvocation run, String path, CliRequestBuilder arguments, OutputStream target, Duration timeout) {
         StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
         arguments
                 .scalars()
@@ -148,7 +148,7 @@ public final class CliHttpClient {
     public static Value events(
             CliInvocation run,
             String path,
-            RequestBuilder arguments,
+            CliRequestBuilder arguments,
             Duration timeout,
             BiConsumer<String, Value> reader) {
         HttpRequest.Builder request = HttpRequest.newBuilder()
@@ -225,7 +225,7 @@ public final class CliHttpClient {
     private static <T> T send(
             CliInvocation run, HttpRequest.Builder request, String path, Duration timeout, BodyReader<T> reader) {
         ServerAddress address = ServerAddress.firstListening(run.servers());
-        ClientConnectionCache.check(run.tls());
+        CliClientCache.check(run.tls());
         try {
             return exchange(
                     run.login().addTo(request.uri(address.http(path)).timeout(timeout)),

@@ -29,12 +29,12 @@ public final class CliInvocation implements Callable<Integer> {
     public static final CliParameter<Duration> WAIT =
             CliParameter.time("--wait TIME", "wait_ms", "Time to wait if there are none.");
 
-    private final ClientCommand command;
-    private final CommandContext context;
+    private final CliCommand command;
+    private final CliContext context;
     private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
     private final Map<CliParameter<?>, ArgSpec> arguments;
 
-    CliInvocation(ClientCommand command, CommandContext context, Map<CliParameter<?>, ArgSpec> arguments) {
+    CliInvocation(CliCommand command, CliContext context, Map<CliParameter<?>, ArgSpec> arguments) {
         this.command = command;
         this.context = context;
         this.arguments = arguments;
@@ -45,7 +45,7 @@ public final class CliInvocation implements Callable<Integer> {
         return spec;
     }
 
-    public CommandContext context() {
+    public CliContext context() {
         return context;
     }
 
@@ -59,22 +59,22 @@ public final class CliInvocation implements Callable<Integer> {
     }
 
     public CliOutput output() {
-        return GlobalOptions.output(this);
+        return GlobalCliOptions.output(this);
     }
 
     /** The servers that {@code --server} or the environment name. */
     public List<String> servers() {
-        return GlobalOptions.servers(this);
+        return GlobalCliOptions.servers(this);
     }
 
     /** The files for servers with TLS. */
     public TlsFiles tls() {
-        return GlobalOptions.tls(this);
+        return GlobalCliOptions.tls(this);
     }
 
     /** The credentials for the server. */
     public CliCredentials login() {
-        return GlobalOptions.login(this);
+        return GlobalCliOptions.login(this);
     }
 
     /** The time limit of a call. */
@@ -84,7 +84,7 @@ public final class CliInvocation implements Callable<Integer> {
 
     /** The time limit of a call, with another default for slow commands. */
     public Duration deadlineOr(Duration defaultTime) {
-        return GlobalOptions.deadline(this).orElse(defaultTime);
+        return GlobalCliOptions.deadline(this).orElse(defaultTime);
     }
 
     /** Whether a parameter is on the command line. */
@@ -128,17 +128,17 @@ public final class CliInvocation implements Callable<Integer> {
     }
 
     /** The fields of all parameters. */
-    public RequestBuilder request() {
+    public CliRequestBuilder request() {
         return request(true);
     }
 
     /** The fields of the arguments, without the options. */
-    public RequestBuilder argumentFields() {
+    public CliRequestBuilder argumentFields() {
         return request(false);
     }
 
-    private RequestBuilder request(boolean withOptions) {
-        RequestBuilder request = new RequestBuilder();
+    private CliRequestBuilder request(boolean withOptions) {
+        CliRequestBuilder request = new CliRequestBuilder();
         arguments.keySet().stream()
                 .filter(parameter -> withOptions || !parameter.isOption())
                 .forEach(parameter -> addTo(request, parameter));
@@ -146,30 +146,30 @@ public final class CliInvocation implements Callable<Integer> {
     }
 
     /** Adds the fields of the options, except those that the request has. */
-    public void addOptionsTo(RequestBuilder request) {
+    public void addOptionsTo(CliRequestBuilder request) {
         arguments.keySet().stream().filter(CliParameter::isOption).forEach(option -> addTo(request, option));
     }
 
-    private <T> void addTo(RequestBuilder request, CliParameter<T> parameter) {
+    private <T> void addTo(CliRequestBuilder request, CliParameter<T> parameter) {
         String field = parameter.field();
         Optional<T> value = field.isEmpty() ? Optional.empty() : find(parameter);
         if (value.isEmpty()) {
             return;
         }
         int dot = field.indexOf('.');
-        RequestBuilder target = dot < 0 ? request : request.object(field.substring(0, dot));
-        if (parameter.type() == ParameterType.CONTENT) {
+        CliRequestBuilder target = dot < 0 ? request : request.object(field.substring(0, dot));
+        if (parameter.type() == CliParameterType.CONTENT) {
             target.bytes(field, content((String) value.get()));
         } else {
             parameter.type().encoder.add(target, field.substring(dot + 1), value.get());
         }
     }
 
-    /** The content that an argument stands for, see {@link ValueArgument#read}; decoded if there is {@code --base64}. */
+    /** The content that an argument stands for, see {@link CliValueReader#read}; decoded if there is {@code --base64}. */
     public byte[] content(String argument) {
         return isPresent(spec.findOption("--base64"))
-                ? ValueArgument.readBase64(argument, context.in())
-                : ValueArgument.read(argument, context.in());
+                ? CliValueReader.readBase64(argument, context.in())
+                : CliValueReader.read(argument, context.in());
     }
 
     /** A client whose calls have the time limit of {@code --deadline}. */
@@ -184,13 +184,13 @@ public final class CliInvocation implements Callable<Integer> {
     }
 
     /** As {@link #call(String)}, with these fields. */
-    public Value call(String name, RequestBuilder request) {
+    public Value call(String name, CliRequestBuilder request) {
         return CliHttpClient.callIfAboutServer(this, name, request.scalars())
                 .orElseGet(() -> await(client().command(name, request.make())));
     }
 
-    /** As {@link #call(String, RequestBuilder)}, for a slow command with another default time limit. */
-    public Value callWithin(Duration defaultTime, String name, RequestBuilder request) {
+    /** As {@link #call(String, CliRequestBuilder)}, for a slow command with another default time limit. */
+    public Value callWithin(Duration defaultTime, String name, CliRequestBuilder request) {
         return await(client().within(deadlineOr(defaultTime)).command(name, request.make()));
     }
 

@@ -22,109 +22,109 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  */
 public record CliParameter<T>(
         String synopsis,
-        ParameterType<T> type,
+        CliParameterType<T> type,
         String field,
         String description,
         Optional<T> defaultValue,
         boolean isRequired) {
 
-    static <T> CliParameter<T> of(String synopsis, ParameterType<T> type, String field, String description) {
+    static <T> CliParameter<T> of(String synopsis, CliParameterType<T> type, String field, String description) {
         return new CliParameter<>(synopsis, type, field, description, Optional.empty(), false);
     }
 
     public static CliParameter<Boolean> flag(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.FLAG, field, description);
+        return of(synopsis, CliParameterType.FLAG, field, description);
     }
 
     /** {@code true} or {@code false}, both of which are sent. */
     public static CliParameter<Boolean> bool(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.BOOLEAN, field, description);
+        return of(synopsis, CliParameterType.BOOLEAN, field, description);
     }
 
     public static CliParameter<String> text(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.TEXT, field, description);
+        return of(synopsis, CliParameterType.TEXT, field, description);
     }
 
     /** A text, {@code -} for standard input, or {@code @FILE}; see {@link CliInvocation#content}. */
     public static CliParameter<String> content(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.CONTENT, field, description);
+        return of(synopsis, CliParameterType.CONTENT, field, description);
     }
 
     /** A JSON document. */
     public static CliParameter<String> json(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.JSON, field, description);
+        return of(synopsis, CliParameterType.JSON, field, description);
     }
 
     public static CliParameter<Long> number(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.NUMBER, field, description);
+        return of(synopsis, CliParameterType.NUMBER, field, description);
     }
 
     /** A number that may be negative. */
     public static CliParameter<Long> signed(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.SIGNED, field, description);
+        return of(synopsis, CliParameterType.SIGNED, field, description);
     }
 
     /** A number with decimals that may be negative. */
     public static CliParameter<String> decimal(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.DECIMAL, field, description);
+        return of(synopsis, CliParameterType.DECIMAL, field, description);
     }
 
     /** A number of bytes, such as {@code 64MB}. */
     public static CliParameter<Long> size(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.SIZE, field, description);
+        return of(synopsis, CliParameterType.SIZE, field, description);
     }
 
     /** A length of time, which is sent in milliseconds. */
     public static CliParameter<Duration> time(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.TIME, field, description);
+        return of(synopsis, CliParameterType.TIME, field, description);
     }
 
     /** A point in time, which is sent in milliseconds since 1970. */
     public static CliParameter<Instant> instant(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.INSTANT, field, description);
+        return of(synopsis, CliParameterType.INSTANT, field, description);
     }
 
     public static CliParameter<Path> file(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.FILE, field, description);
+        return of(synopsis, CliParameterType.FILE, field, description);
     }
 
     public static CliParameter<List<String>> texts(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.TEXTS, field, description);
+        return of(synopsis, CliParameterType.TEXTS, field, description);
     }
 
     public static CliParameter<List<Long>> numbers(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.NUMBERS, field, description);
+        return of(synopsis, CliParameterType.NUMBERS, field, description);
     }
 
     /** {@code NAME=VALUE} any number of times, which is sent as an object. */
     public static CliParameter<Map<String, String>> pairs(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.PAIRS, field, description);
+        return of(synopsis, CliParameterType.PAIRS, field, description);
     }
 
     /** {@code NAME=VALUE} any number of times, each of which is sent as a field. */
     public static CliParameter<Map<String, String>> fields(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.FIELDS, field, description);
+        return of(synopsis, CliParameterType.FIELDS, field, description);
     }
 
     /** {@code PARTITION=OFFSET} any number of times. */
     public static CliParameter<Map<Integer, Long>> offsets(String synopsis, String field, String description) {
-        return of(synopsis, ParameterType.OFFSETS, field, description);
+        return of(synopsis, CliParameterType.OFFSETS, field, description);
     }
 
     /** One of some words, which is sent in lower case. Letter case, and dashes for underscores, make no difference. */
     public static CliParameter<String> choice(String synopsis, String field, String description, String... words) {
-        return of(synopsis, ParameterType.oneOf(words), field, description);
+        return of(synopsis, CliParameterType.oneOf(words), field, description);
     }
 
     /** Any of some words, with commas between them. */
     public static CliParameter<List<String>> choices(
             String synopsis, String field, String description, String... words) {
-        return of(synopsis, ParameterType.anyOf(words), field, description);
+        return of(synopsis, CliParameterType.anyOf(words), field, description);
     }
 
     /** A constant of an enum, which is not sent. */
     public static <E extends Enum<E>> CliParameter<E> constant(String synopsis, Class<E> type, String description) {
-        return of(synopsis, ParameterType.constant(type), "", description);
+        return of(synopsis, CliParameterType.constant(type), "", description);
     }
 
     public CliParameter<T> withDefault(T value) {
@@ -137,7 +137,7 @@ public record CliParameter<T>(
 
     /** Whether the value may start with a minus sign. */
     boolean canBeNegative() {
-        return type == ParameterType.SIGNED || type == ParameterType.DECIMAL;
+        return type == CliParameterType.SIGNED || type == CliParameterType.DECIMAL;
     }
 
     boolean isOption() {
@@ -153,11 +153,11 @@ public record CliParameter<T>(
         String label = names.getLast().startsWith("-") ? "" : names.removeLast();
         OptionSpec.Builder option = OptionSpec.builder(names.toArray(String[]::new));
         if (!label.isEmpty()) {
-            option.arity(type == ParameterType.BOOLEAN ? "0..1" : "1");
+            option.arity(type == CliParameterType.BOOLEAN ? "0..1" : "1");
         }
         // Without an explicit arity, a flag also accepts "=true" and "=false".
         return option.paramLabel(label)
-                .fallbackValue(type == ParameterType.BOOLEAN ? "true" : "")
+                .fallbackValue(type == CliParameterType.BOOLEAN ? "true" : "")
                 .required(isRequired)
                 .usageHelp(names.contains("--help"))
                 .type(type.type())

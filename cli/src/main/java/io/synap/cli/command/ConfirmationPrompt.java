@@ -18,7 +18,7 @@ public final class ConfirmationPrompt {
      * @throws IllegalArgumentException if there is no terminal to ask on
      */
     public static boolean isConfirmed(CliInvocation run, String question) {
-        CommandContext context = run.context();
+        CliContext context = run.context();
         if (run.has(YES)) {
             return true;
         }

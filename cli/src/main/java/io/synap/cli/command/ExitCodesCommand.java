@@ -1,6 +1,6 @@
 package io.synap.cli.command;
 
-import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.wire.Value;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,15 +24,15 @@ public final class ExitCodesCommand {
 
     private ExitCodesCommand() {}
 
-    public static ClientCommand command() {
-        return new ClientCommand("exit-codes", "List the exit codes of commands to a server.")
+    public static CliCommand command() {
+        return new CliCommand("exit-codes", "List the exit codes of commands to a server.")
                 .usage(help -> help.exitCodeListHeading("%nExit codes:%n").exitCodeList(MEANINGS))
                 .runs(ExitCodesCommand::run);
     }
 
     private static int run(CliInvocation run) {
         List<Value> rows = MEANINGS.entrySet().stream()
-                .map(each -> new OutputObjectBuilder()
+                .map(each -> new CliResultBuilder()
                         .number("code", Long.parseLong(each.getKey()))
                         .text("meaning", each.getValue())
                         .make())

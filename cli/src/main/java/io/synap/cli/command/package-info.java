@@ -1,6 +1,6 @@
 /**
- * Command definition, execution and output. Reading order: {@code ClientCommand}, {@code CliParameter},
- * {@code CliInvocation}, {@code ResultPrinter}, {@code CliErrorReporter}.
+ * Command definition, execution and output. Reading order: {@code CliCommand}, {@code CliParameter},
+ * {@code CliInvocation}, {@code CliResultPrinter}, {@code CliErrorReporter}.
  */
 @NullMarked
 package io.synap.cli.command;

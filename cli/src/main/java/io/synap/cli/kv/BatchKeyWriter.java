@@ -1,6 +1,6 @@
 package io.synap.cli.kv;
 
-import io.synap.cli.command.InFlightCallLimiter;
+import io.synap.cli.command.CliInFlightLimiter;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
@@ -16,14 +16,14 @@ final class BatchKeyWriter {
 
     private final SynapClient client;
     private final boolean onlyIfAbsent;
-    private final InFlightCallLimiter pipeline;
+    private final CliInFlightLimiter pipeline;
     private final List<Arguments> batch = new ArrayList<>();
     private int batchBytes;
 
     BatchKeyWriter(SynapClient client, boolean onlyIfAbsent, ProgressBar progress) {
         this.client = client;
         this.onlyIfAbsent = onlyIfAbsent;
-        this.pipeline = new InFlightCallLimiter(progress);
+        this.pipeline = new CliInFlightLimiter(progress);
     }
 
     void add(ExportedKey key) {

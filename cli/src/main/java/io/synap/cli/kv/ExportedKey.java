@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.PlainTextFormatter;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -35,7 +35,7 @@ final class ExportedKey {
 
     /** Returns the line as JSON. */
     static Value line(Value key, Value value, Value deadlineMillis) {
-        OutputObjectBuilder fields = new OutputObjectBuilder().value("key", key).value("value", asText(value));
+        CliResultBuilder fields = new CliResultBuilder().value("key", key).value("value", asText(value));
         if (!deadlineMillis.isNull()) {
             fields.value("expire_at_ms", deadlineMillis);
         }

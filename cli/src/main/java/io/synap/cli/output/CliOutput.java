@@ -109,7 +109,7 @@ public final class CliOutput {
         buffered((isJson() ? JsonValueFormatter.of(value) : shown(text)) + '\n');
     }
 
-    /** As {@link #event}, for a line with colors whose parts are escaped already, as those of {@link EventLineBuilder}. */
+    /** As {@link #event}, for a line with colors whose parts are escaped already, as those of {@link CliEventLineBuilder}. */
     public void described(Value value, String line) {
         buffered((isJson() ? JsonValueFormatter.of(value) : line) + '\n');
     }

@@ -1,6 +1,6 @@
 package io.synap.cli.redis;
 
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 
 /**
  * A key of the source. Immutable.
@@ -12,6 +12,6 @@ record ImportedKey(long database, byte[] name, long deadline) {
 
     @Override
     public String toString() {
-        return NameFormatter.of(name) + (database == 0 ? "" : " in database " + database);
+        return BinaryNameEscaper.of(name) + (database == 0 ? "" : " in database " + database);
     }
 }

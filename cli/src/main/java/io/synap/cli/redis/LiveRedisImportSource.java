@@ -1,7 +1,7 @@
 package io.synap.cli.redis;
 
 import io.synap.cli.redis.RedisNodeConnections.Node;
-import io.synap.cli.resp.RespConnection;
+import io.synap.cli.resp.CliRespConnection;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.rdb.RdbDumpPayload;
@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** A running Redis, read with SCAN and DUMP. A position is a node, a database and a cursor. Confined to one run. */
-final class LiveRedisImportSource implements ImportSource {
+final class LiveRedisImportSource implements RedisImportSource {
 
     private static final int PAGE_KEYS = 500;
 
@@ -151,7 +151,7 @@ final class LiveRedisImportSource implements ImportSource {
     }
 
     private void readPage(Database database, List<byte[]> names, RedisImporter into) {
-        RespConnection redis = database.node.connection;
+        CliRespConnection redis = database.node.connection;
         if (!tellsDeadlines && !names.isEmpty()) {
             tellsDeadlines = database.node.ask("PEXPIRETIME", names.getFirst()).isPresent();
         }
@@ -197,7 +197,7 @@ final class LiveRedisImportSource implements ImportSource {
     }
 
     /** Emits the items of a reply to DUMP; none if the key does not exist. */
-    static void receiveValue(RespConnection server, Consumer<RdbValueElement> items) {
+    static void receiveValue(CliRespConnection server, Consumer<RdbValueElement> items) {
         try {
             var _ = server.receive((in, length) -> RdbDumpPayload.readValue(in, length, STRING_BYTES_MAX, items));
         } catch (RdbException unreadable) {

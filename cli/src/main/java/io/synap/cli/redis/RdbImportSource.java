@@ -1,9 +1,9 @@
 package io.synap.cli.redis;
 
-import io.synap.cli.command.ValueArgument;
+import io.synap.cli.command.CliValueReader;
 import io.synap.protocol.rdb.RdbException;
-import io.synap.protocol.rdb.RdbFile;
-import io.synap.protocol.rdb.RdbFile.Part;
+import io.synap.protocol.rdb.RdbFileReader;
+import io.synap.protocol.rdb.RdbFileReader.Part;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,21 +17,21 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /** An RDB file, which can be gzipped. A position is an offset and the checksum up to it. Confined to one run. */
-final class RdbImportSource implements ImportSource {
+final class RdbImportSource implements RedisImportSource {
 
     private static final byte[] GZIP = {0x1f, (byte) 0x8b};
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final String name;
     private final InputStream in;
-    private final RdbFile file;
+    private final RdbFileReader file;
     private final String identity;
     private Part part;
     private long keyCount;
 
     /** Reads a regular file to its end first, so that nothing of a damaged one is imported. */
     static RdbImportSource open(Path path, InputStream standardInput) throws IOException {
-        if (path.toString().equals(ValueArgument.STANDARD) || !Files.isRegularFile(path)) {
+        if (path.toString().equals(CliValueReader.STANDARD) || !Files.isRegularFile(path)) {
             return new RdbImportSource(path, standardInput);
         }
         try (RdbImportSource whole = new RdbImportSource(path, standardInput)) {
@@ -43,9 +43,9 @@ final class RdbImportSource implements ImportSource {
     }
 
     private RdbImportSource(Path path, InputStream standardInput) throws IOException {
-        name = path.toString().equals(ValueArgument.STANDARD) ? "standard input" : "'" + path + "'";
-        in = ValueArgument.open(path, standardInput);
-        file = explained(() -> new RdbFile(unzipped(in), Long.MAX_VALUE, STRING_BYTES_MAX));
+        name = path.toString().equals(CliValueReader.STANDARD) ? "standard input" : "'" + path + "'";
+        in = CliValueReader.open(path, standardInput);
+        file = explained(() -> new RdbFileReader(unzipped(in), Long.MAX_VALUE, STRING_BYTES_MAX));
         part = explained(file::next);
         // The start of a file has the time when it was written.
         identity = position();

@@ -25,8 +25,8 @@ final class RedisImporter {
     /** A key that was sent in one command, whose reply is outstanding. */
     private record Sent(ImportedKey key, Node node, List<RdbValueElement> items) {}
 
-    private final ImportTarget target;
-    private final ImportCheckpoint state;
+    private final RedisImportTarget target;
+    private final RedisImportCheckpoint state;
     private final Path stateFile;
     private final CliOutput output;
     private final ProgressBar progress;
@@ -38,7 +38,12 @@ final class RedisImporter {
 
     private long savedKeys;
 
-    RedisImporter(ImportTarget target, ImportCheckpoint state, Path stateFile, CliOutput output, ProgressBar progress) {
+    RedisImporter(
+            RedisImportTarget target,
+            RedisImportCheckpoint state,
+            Path stateFile,
+            CliOutput output,
+            ProgressBar progress) {
         this.target = target;
         this.state = state;
         this.stateFile = stateFile;
@@ -79,7 +84,7 @@ final class RedisImporter {
                 return;
             }
         } catch (SynapClientException failure) {
-            obstacle = ImportTarget.refusal(failure);
+            obstacle = RedisImportTarget.refusal(failure);
         }
         state.skip(
                 obstacle,
@@ -102,7 +107,7 @@ final class RedisImporter {
         private final List<RdbValueElement> items = new ArrayList<>();
         private long bytes;
         private String obstacle = "";
-        private @Nullable LargeKeyImport large;
+        private @Nullable LargeKeyImporter large;
 
         Copy(ImportedKey key) {
             this.key = key;
@@ -127,7 +132,7 @@ final class RedisImporter {
             if (bytes > target.pieceBytes() && !(item instanceof RdbValueElement.Text)) {
                 if (large == null) {
                     flush();
-                    large = new LargeKeyImport(target, key);
+                    large = new LargeKeyImporter(target, key);
                 }
                 obstacle = large.write(items);
                 items.clear();
@@ -147,7 +152,7 @@ final class RedisImporter {
             }
         }
 
-        private void endLarge(LargeKeyImport pieces) {
+        private void endLarge(LargeKeyImporter pieces) {
             obstacle = obstacle.isEmpty() ? pieces.write(items) : obstacle;
             obstacle = obstacle.isEmpty() ? pieces.complete() : obstacle;
             pieces.discard();
@@ -174,7 +179,7 @@ final class RedisImporter {
             batch.add(new Sent(key, node, items));
             batchBytes += bytes + key.name().length;
         } catch (SynapClientException failure) {
-            state.skip(ImportTarget.refusal(failure), key);
+            state.skip(RedisImportTarget.refusal(failure), key);
         }
         if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
             flush();
@@ -208,7 +213,7 @@ final class RedisImporter {
                 if (failure.code().equals("BUSYKEY")) {
                     existing.add(sent);
                 } else {
-                    count(sent.key, ImportTarget.refusal(failure));
+                    count(sent.key, RedisImportTarget.refusal(failure));
                 }
             }
         }
@@ -218,7 +223,7 @@ final class RedisImporter {
         for (Sent sent : existing) {
             ValueDigest expected = new ValueDigest();
             sent.items.forEach(expected);
-            count(sent.key, ImportTarget.receivesSame(sent.node, expected) ? "" : ImportTarget.EXISTS);
+            count(sent.key, RedisImportTarget.receivesSame(sent.node, expected) ? "" : RedisImportTarget.EXISTS);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.synap.cli.redis;
 
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.resp.RespConnection;
+import io.synap.cli.resp.CliRespConnection;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
@@ -24,10 +24,10 @@ final class RedisNodeConnections implements AutoCloseable {
 
     /** One server. */
     static final class Node {
-        final RespConnection connection;
+        final CliRespConnection connection;
         private long database;
 
-        private Node(RespConnection connection) {
+        private Node(CliRespConnection connection) {
             this.connection = connection;
         }
 
@@ -49,11 +49,11 @@ final class RedisNodeConnections implements AutoCloseable {
     private final Node[] bySlot = new Node[HashSlots.SLOTS];
 
     /** @param connect opens a connection and logs in */
-    RedisNodeConnections(ServerAddress first, Function<ServerAddress, RespConnection> connect) {
+    RedisNodeConnections(ServerAddress first, Function<ServerAddress, CliRespConnection> connect) {
         List<Value> ranges;
         // On a connection of its own, because a member does not forward the commands of a client that has asked for
         // slots.
-        try (RespConnection asking = connect.apply(first)) {
+        try (CliRespConnection asking = connect.apply(first)) {
             ranges = new Node(asking)
                     .ask("CLUSTER", "SLOTS")
                     .map(Value::elements)

@@ -1,5 +1,5 @@
 /**
- * The import from Redis. A {@code ImportSource} passes keys to the {@code RedisImporter}, which writes them over the
+ * The import from Redis. A {@code RedisImportSource} passes keys to the {@code RedisImporter}, which writes them over the
  * Redis protocol. Every key appears in the server at once and complete, so any part of an import can be repeated.
  */
 @NullMarked

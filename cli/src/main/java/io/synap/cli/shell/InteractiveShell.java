@@ -1,6 +1,6 @@
 package io.synap.cli.shell;
 
-import io.synap.cli.command.ClientConnectionCache;
+import io.synap.cli.command.CliClientCache;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import org.jline.utils.AttributedStyle;
 import picocli.CommandLine;
 
 /** A shell on a terminal. Confined to the thread that runs it; Ctrl-C interrupts the command that this thread runs. */
-record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectionCache connections, Path historyFile) {
+record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache connections, Path historyFile) {
     /** The maximum number of lines in the history. */
     private static final int HISTORY_LINES = 2000;
 
@@ -33,7 +33,7 @@ record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectio
             try {
                 String text = reader.readLine(prompt(server));
                 List<String> words = reader.getParsedLine().words();
-                if (ShellLine.isEnd(words)) {
+                if (ShellLineRunner.isEnd(words)) {
                     return last;
                 }
                 if (!text.isBlank()) {
@@ -52,8 +52,8 @@ record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectio
         return LineReaderBuilder.builder()
                 .terminal(terminal)
                 .appName("synap")
-                .parser(ShellLine.parser())
-                .completer(new WordCompleter(commands.getCommandSpec()))
+                .parser(ShellLineRunner.parser())
+                .completer(new ShellTabCompleter(commands.getCommandSpec()))
                 .variable(LineReader.HISTORY_FILE, historyFile)
                 .variable(LineReader.HISTORY_SIZE, HISTORY_LINES)
                 .variable(LineReader.HISTORY_FILE_SIZE, HISTORY_LINES)
@@ -70,7 +70,7 @@ record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectio
             case OPEN -> AttributedStyle.DEFAULT.foreground(AttributedStyle.GREEN);
             case LOST -> AttributedStyle.DEFAULT.foreground(AttributedStyle.RED);
         };
-        String mark = connections.state() == ClientConnectionCache.State.LOST ? " (not connected)" : "";
+        String mark = connections.state() == CliClientCache.State.LOST ? " (not connected)" : "";
         return new AttributedStringBuilder()
                 .style(style)
                 .append("synap ")
@@ -85,7 +85,7 @@ record InteractiveShell(Terminal terminal, CommandLine commands, ClientConnectio
         Thread runner = Thread.currentThread();
         Terminal.SignalHandler previous = terminal.handle(Terminal.Signal.INT, signal -> runner.interrupt());
         try {
-            return ShellLine.run(commands, words);
+            return ShellLineRunner.run(commands, words);
         } finally {
             terminal.handle(Terminal.Signal.INT, previous);
             // A late interrupt must not stop the next command.

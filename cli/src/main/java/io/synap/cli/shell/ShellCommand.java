@@ -1,8 +1,8 @@
 package io.synap.cli.shell;
 
+import io.synap.cli.command.CliCommand;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.CliInvocation;
-import io.synap.cli.command.ClientCommand;
-import io.synap.cli.command.CommandContext;
 import io.synap.cli.command.ExitCodes;
 import io.synap.cli.command.InputEncoding;
 import io.synap.cli.command.InputLineReader;
@@ -28,8 +28,8 @@ public final class ShellCommand {
     private ShellCommand() {}
 
     /** @param commands makes the command line that parses the lines of the shell */
-    public static ClientCommand command(Function<CommandContext, CommandLine> commands) {
-        return new ClientCommand("shell", "", InputEncoding.NAME)
+    public static CliCommand command(Function<CliContext, CommandLine> commands) {
+        return new CliCommand("shell", "", InputEncoding.NAME)
                 .usage(help -> help.description(
                         "Run commands line by line over one connection.",
                         "On a terminal it has completion (Tab), a history (~/.synap_history) and help."
@@ -41,10 +41,10 @@ public final class ShellCommand {
                 });
     }
 
-    private static int script(CliInvocation run, Function<CommandContext, CommandLine> commands) {
+    private static int script(CliInvocation run, Function<CliContext, CommandLine> commands) {
         CommandLine line = commands.apply(contextWithin(run, run.context().terminal()));
         InputLineReader lines = new InputLineReader(run.context().in(), InputEncoding.of(run));
-        Parser parser = ShellLine.parser();
+        Parser parser = ShellLineRunner.parser();
         int result = ExitCodes.OK;
         StringBuilder pending = new StringBuilder();
         for (Optional<byte[]> each = lines.nextOrBlank(); each.isPresent(); each = lines.nextOrBlank()) {
@@ -57,10 +57,10 @@ public final class ShellCommand {
                 continue;
             }
             pending.setLength(0);
-            if (ShellLine.isEnd(words)) {
+            if (ShellLineRunner.isEnd(words)) {
                 return result;
             }
-            int exit = ShellLine.run(line, words);
+            int exit = ShellLineRunner.run(line, words);
             result = exit == ExitCodes.OK ? result : exit;
         }
         if (!pending.isEmpty()) {
@@ -69,11 +69,10 @@ public final class ShellCommand {
         return result;
     }
 
-    private static int interactive(CliInvocation run, Function<CommandContext, CommandLine> commands)
-            throws IOException {
+    private static int interactive(CliInvocation run, Function<CliContext, CommandLine> commands) throws IOException {
         try (Terminal terminal =
                 TerminalBuilder.builder().name("synap").system(true).dumb(true).build()) {
-            CommandContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));
+            CliContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));
             String home = context.environment().getOrDefault("HOME", System.getProperty("user.home", "."));
             return new InteractiveShell(
                             terminal, commands.apply(context), context.connections(), Path.of(home, ".synap_history"))
@@ -82,8 +81,8 @@ public final class ShellCommand {
     }
 
     /** Commands in the shell use the same servers, login and certificates, and cannot read the input of the shell. */
-    private static CommandContext contextWithin(CliInvocation run, TerminalInfo terminal) {
-        CommandContext context = run.context();
+    private static CliContext contextWithin(CliInvocation run, TerminalInfo terminal) {
+        CliContext context = run.context();
         Map<String, String> environment = new HashMap<>(context.environment());
         environment.put("SYNAP_SERVER", String.join(",", run.servers()));
         run.login().addTo(environment);
@@ -92,7 +91,7 @@ public final class ShellCommand {
             environment.put("SYNAP_CERT", own.certificate().toString());
             environment.put("SYNAP_CERT_KEY", own.key().toString());
         });
-        return new CommandContext(
+        return new CliContext(
                 new NoInput(),
                 context.out(),
                 context.err(),

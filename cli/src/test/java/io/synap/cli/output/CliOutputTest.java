@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 final class CliOutputTest {
     private static final Value ANN =
-            new OutputObjectBuilder().text("name", "Ann").number("age", 7).make();
-    private static final Value ZOE = new OutputObjectBuilder()
+            new CliResultBuilder().text("name", "Ann").number("age", 7).make();
+    private static final Value ZOE = new CliResultBuilder()
             .text("name", "Zoë\u001b[31m")
             .number("age", 1234)
             .text("note", "two\nlines")
@@ -47,7 +47,7 @@ final class CliOutputTest {
 
     @Test
     void tablesAreCutToTheWidthOfATerminalOnly() {
-        Value row = new OutputObjectBuilder()
+        Value row = new CliResultBuilder()
                 .text("key", "k")
                 .text("value", "x".repeat(50))
                 .make();
@@ -64,7 +64,7 @@ final class CliOutputTest {
     @Test
     void anObjectIsPrintedAsNamesAndValues() {
         Value nested =
-                new OutputObjectBuilder().value("who", ANN).flag("ready", true).make();
+                new CliResultBuilder().value("who", ANN).flag("ready", true).make();
         output(OutputFormat.TABLE, 0, false).result(nested);
         assertThat(printed()).isEqualTo("""
             who.name  Ann
@@ -81,7 +81,7 @@ final class CliOutputTest {
 
     @Test
     void eventOnATerminalKeepsItsColorsButNotThoseOfItsContent() {
-        EventLineBuilder line = new EventLineBuilder(AnsiStyle.COLORED)
+        CliEventLineBuilder line = new CliEventLineBuilder(AnsiStyle.COLORED)
                 .name(new Value.Text("key"))
                 .content(new Value.Text("\u001b[31m"));
         output(OutputFormat.TABLE, 80, true).described(ANN, line.toString());
@@ -96,7 +96,7 @@ final class CliOutputTest {
 
     @Test
     void storedJsonIsPartOfTheDocument() {
-        Value value = new OutputObjectBuilder()
+        Value value = new CliResultBuilder()
                 .value("value", new Value.Json("{\"a\": [1]}"))
                 .value("rate", new Value.Fraction(0.5))
                 .make();

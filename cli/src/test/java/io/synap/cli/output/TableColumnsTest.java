@@ -24,9 +24,9 @@ class TableColumnsTest {
     }
 
     private static final List<Value> TWO = List.of(
-            new OutputObjectBuilder()
+            new CliResultBuilder()
                     .text("name", "a")
-                    .value("facts", new OutputObjectBuilder().number("size", 7).make())
+                    .value("facts", new CliResultBuilder().number("size", 7).make())
                     .number("made_ms", 0)
                     .text("more", "x")
                     .make(),

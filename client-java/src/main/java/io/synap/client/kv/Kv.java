@@ -57,7 +57,7 @@ public final class Kv<V> {
     private final Executor executor;
     private final Codec<V> codec;
     private final KvValueDecoder<V> values;
-    private final KvBatchCalls<V> batches;
+    private final ClientKvBatchRequests<V> batches;
 
     /** @param executor runs subscribers */
     public Kv(Caller caller, Executor executor, Codec<V> codec) {
@@ -65,7 +65,7 @@ public final class Kv<V> {
         this.executor = executor;
         this.codec = Objects.requireNonNull(codec, "codec");
         this.values = new KvValueDecoder<>(codec);
-        this.batches = new KvBatchCalls<>(caller, codec, values);
+        this.batches = new ClientKvBatchRequests<>(caller, codec, values);
     }
 
     /** The blocking version. */
@@ -75,13 +75,13 @@ public final class Kv<V> {
 
     /** Returns the value of a key; empty if the key does not exist. */
     public CompletionStage<Optional<V>> get(String key) {
-        return caller.call(KvCommands.GET, of(key), payload -> values.valueIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET, of(key), payload -> values.valueIfAny(key, payload));
     }
 
     /** Returns the value with its version and its time to live; empty if the key does not exist. */
     public CompletionStage<Optional<Versioned<V>>> getWithVersion(String key) {
         return caller.call(
-                KvCommands.GET,
+                ClientKvCommands.GET,
                 of(key).flag("version", true),
                 payload -> payload.isNull() ? Optional.empty() : Optional.of(versioned(key, payload)));
     }
@@ -96,13 +96,14 @@ public final class Kv<V> {
 
     /** Sets a key without a deadline, whether it exists or not. */
     public CompletionStage<Void> set(String key, V value) {
-        return caller.call(KvCommands.SET, of(key).bytes("value", bytes(value)), DONE);
+        return caller.call(ClientKvCommands.SET, of(key).bytes("value", bytes(value)), DONE);
     }
 
     /** Sets a key that expires after this time, at least a millisecond. */
     public CompletionStage<Void> set(String key, V value, Duration ttl) {
         long millis = KvArgumentChecks.ttlMillis(ttl);
-        return caller.call(KvCommands.SET, of(key).bytes("value", bytes(value)).integer("ttl_ms", millis), DONE);
+        return caller.call(
+                ClientKvCommands.SET, of(key).bytes("value", bytes(value)).integer("ttl_ms", millis), DONE);
     }
 
     /** Sets a key if the condition in the options is met. The result tells whether the key was set. */
@@ -112,38 +113,40 @@ public final class Kv<V> {
 
     /** Sets several keys atomically. The server limits their number; default: 1,000. */
     public CompletionStage<Void> setAll(Map<String, V> pairs) {
-        return caller.call(KvCommands.SET_ALL, batches.pairs(pairs), DONE);
+        return caller.call(ClientKvCommands.SET_ALL, batches.pairs(pairs), DONE);
     }
 
     /** Sets several keys atomically if none of them exists; returns whether they were set. */
     public CompletionStage<Boolean> setAllIfAbsent(Map<String, V> pairs) {
-        return caller.call(KvCommands.SET_ALL_IF_ABSENT, batches.pairs(pairs), SUCCESS);
+        return caller.call(ClientKvCommands.SET_ALL_IF_ABSENT, batches.pairs(pairs), SUCCESS);
     }
 
     /** Sets a key and returns its previous value. */
     public CompletionStage<Optional<V>> getSet(String key, V value) {
         return caller.call(
-                KvCommands.GET_SET, of(key).bytes("value", bytes(value)), payload -> values.valueIfAny(key, payload));
+                ClientKvCommands.GET_SET,
+                of(key).bytes("value", bytes(value)),
+                payload -> values.valueIfAny(key, payload));
     }
 
     /**
      * Deletes a key and returns its value. It is not retried after a lost connection, because the value would be lost.
      */
     public CompletionStage<Optional<V>> getDelete(String key) {
-        return caller.call(KvCommands.GET_DELETE, of(key), payload -> values.valueIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET_DELETE, of(key), payload -> values.valueIfAny(key, payload));
     }
 
     /** Returns the value of a key and sets its time to live. */
     public CompletionStage<Optional<V>> getAndExpire(String key, Duration ttl) {
         return caller.call(
-                KvCommands.GET_EXPIRE,
+                ClientKvCommands.GET_EXPIRE,
                 of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)),
                 payload -> values.valueIfAny(key, payload));
     }
 
     /** Deletes a key; returns whether it existed. */
     public CompletionStage<Boolean> delete(String key) {
-        return caller.call(KvCommands.DELETE, of(key), DELETED);
+        return caller.call(ClientKvCommands.DELETE, of(key), DELETED);
     }
 
     /** Deletes a key if it has this version; returns whether it was deleted. */
@@ -151,8 +154,8 @@ public final class Kv<V> {
         if (version < 1) {
             throw new IllegalArgumentException("version must be at least 1, but is " + version);
         }
-        return KvBatchCalls.falseWhenOtherVersion(
-                caller.call(KvCommands.DELETE, of(key).integer("if_version", version), DELETED));
+        return ClientKvBatchRequests.falseWhenOtherVersion(
+                caller.call(ClientKvCommands.DELETE, of(key).integer("if_version", version), DELETED));
     }
 
     /** Deletes keys, one by one, not atomically; returns how many existed. */
@@ -161,28 +164,30 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Boolean> exists(String key) {
-        return caller.call(KvCommands.EXISTS, of(key), EXISTS);
+        return caller.call(ClientKvCommands.EXISTS, of(key), EXISTS);
     }
 
     /** Sets the time to live of a key; false if the key does not exist. */
     public CompletionStage<Boolean> expire(String key, Duration ttl) {
-        return caller.call(KvCommands.EXPIRE, of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
+        return caller.call(ClientKvCommands.EXPIRE, of(key).integer("ttl_ms", KvArgumentChecks.ttlMillis(ttl)), RESULT);
     }
 
     /** Sets the time when a key expires; false if the key does not exist. */
     public CompletionStage<Boolean> expireAt(String key, Instant deadline) {
         return caller.call(
-                KvCommands.EXPIRE, of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)), RESULT);
+                ClientKvCommands.EXPIRE,
+                of(key).integer("expire_at_ms", KvArgumentChecks.deadlineMillis(deadline)),
+                RESULT);
     }
 
     /** Removes the deadline of a key; false if the key does not exist or has no deadline. */
     public CompletionStage<Boolean> persist(String key) {
-        return caller.call(KvCommands.PERSIST, of(key), RESULT);
+        return caller.call(ClientKvCommands.PERSIST, of(key), RESULT);
     }
 
     /** Returns when a key expires. */
     public CompletionStage<Expiry> ttl(String key) {
-        return caller.call(KvCommands.TTL, of(key), payload -> KvBatchCalls.expiry(payload.tree()));
+        return caller.call(ClientKvCommands.TTL, of(key), payload -> ClientKvBatchRequests.expiry(payload.tree()));
     }
 
     /** Adds 1 to an integer and returns the result. A missing key counts as 0. Fails with NOT_INTEGER or OVERFLOW. */
@@ -191,7 +196,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> increment(String key, long amount) {
-        return caller.call(KvCommands.INCREMENT, of(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.INCREMENT, of(key).integer("amount", amount), SUM);
     }
 
     /** Subtracts 1, like {@link #increment(String)}. */
@@ -200,7 +205,7 @@ public final class Kv<V> {
     }
 
     public CompletionStage<Long> decrement(String key, long amount) {
-        return caller.call(KvCommands.DECREMENT, of(key).integer("amount", amount), SUM);
+        return caller.call(ClientKvCommands.DECREMENT, of(key).integer("amount", amount), SUM);
     }
 
     /**
@@ -209,7 +214,7 @@ public final class Kv<V> {
      */
     public CompletionStage<BigDecimal> incrementFloat(String key, BigDecimal amount) {
         return caller.call(
-                KvCommands.INCREMENT_FLOAT,
+                ClientKvCommands.INCREMENT_FLOAT,
                 of(key).text("amount", Objects.requireNonNull(amount, "amount").toPlainString()),
                 payload -> new BigDecimal(payload.tree().get("value").text()));
     }
@@ -220,19 +225,19 @@ public final class Kv<V> {
             throw new IllegalArgumentException("amount must be finite, but is " + amount);
         }
         return caller.call(
-                KvCommands.INCREMENT_FLOAT,
+                ClientKvCommands.INCREMENT_FLOAT,
                 of(key).text("amount", Double.toString(amount)),
                 payload -> Double.valueOf(payload.tree().get("value").text()));
     }
 
     /** Appends to the value of a key, or sets a missing key. Returns the new length in bytes. */
     public CompletionStage<Long> append(String key, V more) {
-        return caller.call(KvCommands.APPEND, of(key).bytes("value", bytes(more)), LENGTH);
+        return caller.call(ClientKvCommands.APPEND, of(key).bytes("value", bytes(more)), LENGTH);
     }
 
     /** Returns the length of a value in bytes; 0 if the key does not exist. */
     public CompletionStage<Long> length(String key) {
-        return caller.call(KvCommands.LENGTH, of(key), LENGTH);
+        return caller.call(ClientKvCommands.LENGTH, of(key), LENGTH);
     }
 
     /**
@@ -241,7 +246,7 @@ public final class Kv<V> {
      */
     public CompletionStage<byte[]> getRange(String key, long first, long last) {
         return caller.call(
-                KvCommands.GET_RANGE,
+                ClientKvCommands.GET_RANGE,
                 of(key).integer("start", first).integer("end", last),
                 payload -> Objects.requireNonNullElse(payload.bytesOrNull(), new byte[0]));
     }
@@ -255,7 +260,7 @@ public final class Kv<V> {
             throw new IllegalArgumentException("offset must not be negative, but is " + offset);
         }
         return caller.call(
-                KvCommands.SET_RANGE,
+                ClientKvCommands.SET_RANGE,
                 of(key).integer("offset", offset).bytes("value", Objects.requireNonNull(part, "part")),
                 LENGTH);
     }
@@ -264,7 +269,7 @@ public final class Kv<V> {
      * Renames a key and replaces an existing key with the new name. Fails with KEY_NOT_FOUND if the key does not exist.
      */
     public CompletionStage<Void> rename(String from, String to) {
-        return caller.call(KvCommands.RENAME, move(from, to), DONE);
+        return caller.call(ClientKvCommands.RENAME, move(from, to), DONE);
     }
 
     /**
@@ -272,7 +277,8 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> renameIfAbsent(String from, String to) {
-        return KvBatchCalls.falseWhenTaken(caller.call(KvCommands.RENAME_IF_ABSENT, move(from, to), SUCCESS));
+        return ClientKvBatchRequests.falseWhenTaken(
+                caller.call(ClientKvCommands.RENAME_IF_ABSENT, move(from, to), SUCCESS));
     }
 
     /**
@@ -280,31 +286,31 @@ public final class Kv<V> {
      * does not exist.
      */
     public CompletionStage<Boolean> copy(String from, String to) {
-        return KvBatchCalls.falseWhenTaken(caller.call(KvCommands.COPY, move(from, to), SUCCESS));
+        return ClientKvBatchRequests.falseWhenTaken(caller.call(ClientKvCommands.COPY, move(from, to), SUCCESS));
     }
 
     /** Copies a key and replaces an existing target. Fails with KEY_NOT_FOUND if the key does not exist. */
     public CompletionStage<Void> copyOver(String from, String to) {
-        return caller.call(KvCommands.COPY, move(from, to).flag("replace", true), DONE);
+        return caller.call(ClientKvCommands.COPY, move(from, to).flag("replace", true), DONE);
     }
 
     /** Returns the type of a key's value, "string"; empty if the key does not exist. */
     public CompletionStage<Optional<String>> type(String key) {
         return caller.call(
-                KvCommands.TYPE,
+                ClientKvCommands.TYPE,
                 of(key),
                 payload -> Optional.of(payload.tree().get("type").text()).filter(type -> !type.equals("none")));
     }
 
     /** Returns the memory that a key uses, in bytes; 0 if the key does not exist. */
     public CompletionStage<Long> memoryUsage(String key) {
-        return caller.call(KvCommands.MEMORY, of(key), payload -> number(payload, "bytes"));
+        return caller.call(ClientKvCommands.MEMORY, of(key), payload -> number(payload, "bytes"));
     }
 
     /** Returns a random key; empty if there are no keys. */
     public CompletionStage<Optional<String>> randomKey() {
         return caller.call(
-                KvCommands.RANDOM,
+                ClientKvCommands.RANDOM,
                 Arguments.none(),
                 payload -> payload.tree().get("key").textIfAny());
     }
@@ -328,25 +334,26 @@ public final class Kv<V> {
         return new LivePublisher<>(
                 caller.transport(),
                 executor,
-                KvCommands.WATCH,
+                ClientKvCommands.WATCH,
                 watch.arguments(),
                 watch.buffer(),
                 watch.cursor(),
-                new KeyEvents<>(codec));
+                new KeyEventDecoder<>(codec));
     }
 
     /** Returns the number of keys. */
     public CompletionStage<Long> size() {
-        return caller.call(KvCommands.SIZE, Arguments.none(), payload -> number(payload, "size"));
+        return caller.call(ClientKvCommands.SIZE, Arguments.none(), payload -> number(payload, "size"));
     }
 
     /** Deletes all keys; returns how many existed. */
     public CompletionStage<Long> flush() {
-        return caller.call(KvCommands.FLUSH, Arguments.none(), payload -> number(payload, "flushed"));
+        return caller.call(ClientKvCommands.FLUSH, Arguments.none(), payload -> number(payload, "flushed"));
     }
 
     public CompletionStage<KvStats> stats() {
-        return caller.call(KvCommands.STATS, Arguments.none(), payload -> KvBatchCalls.stats(payload.tree()));
+        return caller.call(
+                ClientKvCommands.STATS, Arguments.none(), payload -> ClientKvBatchRequests.stats(payload.tree()));
     }
 
     /** The same keys with another deadline for calls. */

@@ -69,7 +69,7 @@ public final class ScanQuery {
             arguments.text("pattern", glob);
         }
         from.ifPresent(cursor -> arguments.text("cursor", cursor));
-        return caller.call(KvCommands.SCAN, arguments, payload -> page(payload.tree()));
+        return caller.call(ClientKvCommands.SCAN, arguments, payload -> page(payload.tree()));
     }
 
     private static PageReader.Page<String> page(Value answer) {

@@ -29,7 +29,7 @@ public record Analysis(
                 json.get("status").text(),
                 (int) json.get("progress").integer(),
                 json.get("error").textIfAny(),
-                LogResponseFields.time(json.get("created_ms")),
+                LogResponseDecoder.time(json.get("created_ms")),
                 json.get("records").integerIfAny(),
                 json.get("errors").integerIfAny(),
                 Optional.of(json.get("result")).filter(result -> !result.isNull()));

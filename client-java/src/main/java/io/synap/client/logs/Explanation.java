@@ -25,7 +25,7 @@ public record Explanation(
                 json.get("model").textIfAny(),
                 json.get("notice").textIfAny(),
                 !json.get("truncated").isNull() && json.get("truncated").flag(),
-                LogResponseFields.list(json.get("pattern_ids"), Value::text),
-                LogResponseFields.list(json.get("knowledge_ids"), Value::text));
+                LogResponseDecoder.list(json.get("pattern_ids"), Value::text),
+                LogResponseDecoder.list(json.get("knowledge_ids"), Value::text));
     }
 }

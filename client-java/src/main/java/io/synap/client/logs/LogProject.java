@@ -14,6 +14,6 @@ public record LogProject(
                 json.get("description").text(),
                 Duration.ofMillis(json.get("retention_ms").integer()),
                 json.get("retention_bytes").integer(),
-                LogResponseFields.time(json.get("created_ms")));
+                LogResponseDecoder.time(json.get("created_ms")));
     }
 }

@@ -30,7 +30,7 @@ public record LogRecord(
         Value members = new Value.Structure(json.members());
         return new LogRecord(
                 members.get("id").text(),
-                LogResponseFields.time(members.get("time_ms")),
+                LogResponseDecoder.time(members.get("time_ms")),
                 members.get("source").text(),
                 members.get("level").text(),
                 members.get("message").text(),

@@ -200,7 +200,7 @@ public final class Logs {
         return call(
                 KNOWLEDGE_SUGGEST,
                 of(project).text("text", text).integer("limit", limit),
-                found -> LogResponseFields.list(found.get("suggestions"), Solution::read));
+                found -> LogResponseDecoder.list(found.get("suggestions"), Solution::read));
     }
 
     /** Tells whether an entry has helped, which moves its score. */
@@ -307,7 +307,7 @@ public final class Logs {
                         command,
                         after(from.or(filter::cursor), all.copy()),
                         page -> new PageReader.Page<>(
-                                LogResponseFields.list(page.get("data"), reader),
+                                LogResponseDecoder.list(page.get("data"), reader),
                                 page.get("metadata").get("cursor").textIfAny())));
     }
 }

@@ -14,7 +14,7 @@ public record SearchPage(List<LogRecord> records, Optional<String> cursor, boole
     static SearchPage read(Value json) {
         Value about = json.get("metadata");
         return new SearchPage(
-                LogResponseFields.list(json.get("data"), LogRecord::read),
+                LogResponseDecoder.list(json.get("data"), LogRecord::read),
                 about.get("cursor").textIfAny(),
                 about.get("partial").flag() || about.get("timed_out").flag());
     }

@@ -17,7 +17,7 @@ public record Share(String id, String analysisId, String status, long views, Ins
                 json.get("analysis_id").text(),
                 json.get("status").text(),
                 json.get("views").integer(),
-                LogResponseFields.time(json.get("expires_ms")),
+                LogResponseDecoder.time(json.get("expires_ms")),
                 json.get("url").textIfAny());
     }
 

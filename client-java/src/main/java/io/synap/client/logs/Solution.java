@@ -16,8 +16,8 @@ public record Solution(
                 json.get("title").text(),
                 json.get("cause").text(),
                 json.get("solution").text(),
-                LogResponseFields.list(json.get("tags"), Value::text),
-                LogResponseFields.list(json.get("links"), Value::text),
+                LogResponseDecoder.list(json.get("tags"), Value::text),
+                LogResponseDecoder.list(json.get("links"), Value::text),
                 json.get("score").isNull() ? 0 : json.get("score").fraction());
     }
 }

@@ -26,9 +26,9 @@ public record Ticket(
                 json.get("description").text(),
                 json.get("severity").text(),
                 json.get("status").text(),
-                LogResponseFields.list(json.get("patterns"), Value::text),
+                LogResponseDecoder.list(json.get("patterns"), Value::text),
                 json.get("author").text(),
-                LogResponseFields.time(json.get("created_ms")),
+                LogResponseDecoder.time(json.get("created_ms")),
                 json.get("link").text());
     }
 }

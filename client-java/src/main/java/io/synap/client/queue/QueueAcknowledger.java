@@ -50,14 +50,14 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** The command that settles failed messages. */
     private record Failure<T>(List<Held<T>> items, Command command, Arguments more) {}
 
-    private final WorkerDependencies ports;
+    private final QueueWorkerDependencies ports;
     private final String queue;
     private final InHand<T> heldMessages;
     private final Policy policy;
     private final Batches<Ack<T>> acks;
     private final Batches<Failure<T>> failures;
 
-    QueueAcknowledger(WorkerDependencies ports, String queue, InHand<T> heldMessages, Policy policy) {
+    QueueAcknowledger(QueueWorkerDependencies ports, String queue, InHand<T> heldMessages, Policy policy) {
         this.ports = ports;
         this.queue = queue;
         this.heldMessages = heldMessages;

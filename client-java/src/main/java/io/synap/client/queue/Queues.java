@@ -350,7 +350,7 @@ public final class Queues<T> {
     /** Returns a builder for a worker that processes the messages of a queue. */
     public WorkerSetup<T> worker(String queue) {
         return WorkerSetup.of(
-                new WorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
+                new QueueWorkerDependencies(caller, executor), ClientQueueArgumentChecks.name("queue", queue), codec);
     }
 
     private static Arguments of(String queue) {

@@ -41,7 +41,7 @@ public final class WorkerSetup<T> {
     private static final int BEATS_PER_LEASE = 4;
     private static final int BATCHES_AHEAD = 2;
 
-    private final WorkerDependencies ports;
+    private final QueueWorkerDependencies ports;
     private final String queue;
     private final Codec<T> codec;
     private int concurrency = 1;
@@ -56,13 +56,13 @@ public final class WorkerSetup<T> {
     private Predicate<Throwable> hopeless = reason -> false;
     private WorkerListener listener = WorkerListener.logging();
 
-    private WorkerSetup(WorkerDependencies ports, String queue, Codec<T> codec) {
+    private WorkerSetup(QueueWorkerDependencies ports, String queue, Codec<T> codec) {
         this.ports = ports;
         this.queue = queue;
         this.codec = codec;
     }
 
-    static <T> WorkerSetup<T> of(WorkerDependencies ports, String queue, Codec<T> codec) {
+    static <T> WorkerSetup<T> of(QueueWorkerDependencies ports, String queue, Codec<T> codec) {
         return new WorkerSetup<>(ports, queue, codec);
     }
 
@@ -172,14 +172,14 @@ public final class WorkerSetup<T> {
                 .withBeat(lease.dividedBy(BEATS_PER_LEASE), leaseMax);
         Handler<Delivery<T>> observed = ObservedHandler.of(ports.caller(), queue, Delivery::headers, handler);
         Worker work = Work.start(
-                new DeliverySource<>(
+                new WorkerDeliverySource<>(
                         ports,
                         queue,
                         codec,
                         consumer.isEmpty() ? wanted : wanted.consumer(consumer),
                         heldMessages,
                         leases),
-                new MessageHandler<>(observed, heldMessages, leases),
+                new QueueHandlerAdapter<>(observed, heldMessages, leases),
                 leases,
                 options,
                 ports.executor(),

@@ -32,6 +32,6 @@ public record Assignment(
                 topic.isNull(),
                 value.get("generation").integer(),
                 Duration.ofMillis(value.get("session_timeout_ms").integer()),
-                RoomResponseFields.list(value.get("partitions"), each -> Math.toIntExact(each.integer())));
+                RoomResponseDecoder.list(value.get("partitions"), each -> Math.toIntExact(each.integer())));
     }
 }

@@ -18,7 +18,7 @@ final class ConsumerGroupMembership {
     /** The number of heartbeats per session timeout. */
     private static final int BEATS = 3;
     /** The assignment poll interval; a poll costs the server one read. */
-    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration ASSIGNMENT_POLL_INTERVAL = Duration.ofMillis(500);
 
     private final Groups groups;
     private final String group;
@@ -61,7 +61,7 @@ final class ConsumerGroupMembership {
     /** The interval between calls of {@link #keep}. */
     Duration pause() {
         Duration part = place.assignment().sessionTimeout().dividedBy(2 * BEATS);
-        return part.compareTo(LOOK) < 0 ? part : LOOK;
+        return part.compareTo(ASSIGNMENT_POLL_INTERVAL) < 0 ? part : ASSIGNMENT_POLL_INTERVAL;
     }
 
     /**

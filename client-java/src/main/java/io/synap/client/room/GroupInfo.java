@@ -33,16 +33,16 @@ public record GroupInfo(
                 value.get("strategy").text(),
                 Duration.ofMillis(value.get("session_timeout_ms").integer()),
                 value.get("generation").integer(),
-                RoomResponseFields.time(value.get("created_at")),
-                RoomResponseFields.list(
+                RoomResponseDecoder.time(value.get("created_at")),
+                RoomResponseDecoder.list(
                         value.get("members"),
                         each -> new Member(
                                 each.get("member_id").text(),
                                 Duration.ofMillis(each.get("session_timeout_ms").integer()),
-                                RoomResponseFields.time(each.get("session_expires_at")),
-                                RoomResponseFields.list(
+                                RoomResponseDecoder.time(each.get("session_expires_at")),
+                                RoomResponseDecoder.list(
                                         each.get("partitions"), number -> Math.toIntExact(number.integer())))),
-                RoomResponseFields.list(value.get("partitions"), CommittedOffset::read),
+                RoomResponseDecoder.list(value.get("partitions"), CommittedOffset::read),
                 value.get("lag").integer());
     }
 }

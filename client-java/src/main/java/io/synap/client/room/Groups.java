@@ -52,24 +52,24 @@ public final class Groups {
                 .text(settings.ofRoom() ? "room" : "topic", settings.source())
                 .text("strategy", settings.strategy().text());
         settings.sessionTimeout().ifPresent(longest -> arguments.integer("session_timeout_ms", longest.toMillis()));
-        return caller.call(RoomCommands.GROUP_CREATE, arguments, RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_CREATE, arguments, ClientRoomCommands.DONE);
     }
 
     /** Removes a group with its offsets. Fails with GROUP_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String group) {
-        return caller.call(RoomCommands.GROUP_DELETE, of(group), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_DELETE, of(group), ClientRoomCommands.DONE);
     }
 
     /** The names of all groups, up to the server's limit for one answer. */
     public CompletionStage<List<String>> list() {
         return caller.call(
-                RoomCommands.GROUP_LIST,
+                ClientRoomCommands.GROUP_LIST,
                 Arguments.none(),
-                payload -> RoomResponseFields.list(payload.tree().get("groups"), Value::text));
+                payload -> RoomResponseDecoder.list(payload.tree().get("groups"), Value::text));
     }
 
     public CompletionStage<GroupInfo> info(String group) {
-        return caller.call(RoomCommands.GROUP_STATS, of(group), payload -> GroupInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.GROUP_STATS, of(group), payload -> GroupInfo.read(payload.tree()));
     }
 
     /** Joins a group, or renews the session of a member. Partitions may be assigned to other members. */
@@ -84,7 +84,7 @@ public final class Groups {
         Arguments arguments = of(group, member);
         sessionTimeout.ifPresent(longest ->
                 arguments.integer("session_timeout_ms", RoomArgumentChecks.someMillis("sessionTimeout", longest)));
-        return caller.call(RoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
+        return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, ASSIGNMENT);
     }
 
     /**
@@ -96,13 +96,15 @@ public final class Groups {
             String group, String member, Optional<Duration> sessionTimeout, long generation) {
         Arguments arguments = of(group, member).integer("generation", generation);
         sessionTimeout.ifPresent(longest -> arguments.integer("session_timeout_ms", longest.toMillis()));
-        return caller.call(RoomCommands.GROUP_JOIN, arguments, payload -> MemberAssignment.read(payload.tree()));
+        return caller.call(ClientRoomCommands.GROUP_JOIN, arguments, payload -> MemberAssignment.read(payload.tree()));
     }
 
     /** Like {@link #assignment}, with the epoch, which distinguishes this member from a later one of the same name. */
     CompletionStage<MemberAssignment> place(String group, String member) {
         return caller.call(
-                RoomCommands.GROUP_ASSIGNMENT, of(group, member), payload -> MemberAssignment.read(payload.tree()));
+                ClientRoomCommands.GROUP_ASSIGNMENT,
+                of(group, member),
+                payload -> MemberAssignment.read(payload.tree()));
     }
 
     boolean isConnected() {
@@ -111,7 +113,7 @@ public final class Groups {
 
     /** The member's partitions in the current generation. Fails with MEMBER_NOT_FOUND if it is no longer a member. */
     public CompletionStage<Assignment> assignment(String group, String member) {
-        return caller.call(RoomCommands.GROUP_ASSIGNMENT, of(group, member), ASSIGNMENT);
+        return caller.call(ClientRoomCommands.GROUP_ASSIGNMENT, of(group, member), ASSIGNMENT);
     }
 
     /**
@@ -120,14 +122,14 @@ public final class Groups {
      */
     public CompletionStage<Long> heartbeat(String group, String member) {
         return caller.call(
-                RoomCommands.GROUP_HEARTBEAT,
+                ClientRoomCommands.GROUP_HEARTBEAT,
                 of(group, member),
                 payload -> payload.get("generation").tree().integer());
     }
 
     /** Leaves a group. Fails with MEMBER_NOT_FOUND if it is not a member. */
     public CompletionStage<Void> leave(String group, String member) {
-        return caller.call(RoomCommands.GROUP_LEAVE, of(group, member), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_LEAVE, of(group, member), ClientRoomCommands.DONE);
     }
 
     /**
@@ -137,34 +139,36 @@ public final class Groups {
      */
     public CompletionStage<Void> commit(Assignment as, Map<Integer, Long> nextOffsets) {
         return caller.call(
-                RoomCommands.GROUP_COMMIT,
+                ClientRoomCommands.GROUP_COMMIT,
                 of(as.group(), as.member())
                         .integer("generation", as.generation())
                         .objects("offsets", offsets(nextOffsets)),
-                RoomCommands.DONE);
+                ClientRoomCommands.DONE);
     }
 
     public CompletionStage<List<CommittedOffset>> offsets(String group) {
         return caller.call(
-                RoomCommands.GROUP_OFFSETS,
+                ClientRoomCommands.GROUP_OFFSETS,
                 of(group),
-                payload -> RoomResponseFields.list(payload.tree().get("offsets"), CommittedOffset::read));
+                payload -> RoomResponseDecoder.list(payload.tree().get("offsets"), CommittedOffset::read));
     }
 
     /** Sets offsets, whichever member owns the partitions. This starts a new generation. */
     public CompletionStage<Void> reset(String group, Map<Integer, Long> nextOffsets) {
         return caller.call(
-                RoomCommands.GROUP_RESET, of(group).objects("offsets", offsets(nextOffsets)), RoomCommands.DONE);
+                ClientRoomCommands.GROUP_RESET,
+                of(group).objects("offsets", offsets(nextOffsets)),
+                ClientRoomCommands.DONE);
     }
 
     /** Sets all offsets to the oldest existing events. */
     public CompletionStage<Void> resetToFirst(String group) {
-        return caller.call(RoomCommands.GROUP_RESET, of(group).text("to", "earliest"), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_RESET, of(group).text("to", "earliest"), ClientRoomCommands.DONE);
     }
 
     /** Sets all offsets to the end, so only new events are read. */
     public CompletionStage<Void> resetToNext(String group) {
-        return caller.call(RoomCommands.GROUP_RESET, of(group).text("to", "latest"), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.GROUP_RESET, of(group).text("to", "latest"), ClientRoomCommands.DONE);
     }
 
     private static List<Arguments> offsets(Map<Integer, Long> nextOffsets) {

@@ -16,7 +16,7 @@ record MemberAssignment(Assignment assignment, OptionalLong epoch, List<Integer>
         return new MemberAssignment(
                 Assignment.read(value),
                 value.get("member_epoch").integerIfAny(),
-                RoomResponseFields.listIfAny(value.get("revoked"), each -> Math.toIntExact(each.integer())));
+                RoomResponseDecoder.listIfAny(value.get("revoked"), each -> Math.toIntExact(each.integer())));
     }
 
     long generation() {

@@ -117,6 +117,6 @@ public final class OrderedWorkerBuilder<T> {
 
     /** Starts the worker. */
     public Worker handle(Handler.OfOne<? super RoomEvent<T>> handler) {
-        return OrderedWorker.start(this, Objects.requireNonNull(handler, "handler"));
+        return ExclusiveGroupWorker.start(this, Objects.requireNonNull(handler, "handler"));
     }
 }

@@ -23,7 +23,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         }
     }
 
-    private final OrderedWorker<T> worker;
+    private final ExclusiveGroupWorker<T> worker;
     private final int partition;
     private final Handler<RoomEvent<T>> handler;
     private final RoomEventDecoder<T> events;
@@ -44,7 +44,10 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
     private @Nullable Throwable reason;
 
     PartitionProcessor(
-            OrderedWorker<T> worker, int partition, Handler<RoomEvent<T>> handler, OrderedWorkerBuilder<T> options) {
+            ExclusiveGroupWorker<T> worker,
+            int partition,
+            Handler<RoomEvent<T>> handler,
+            OrderedWorkerBuilder<T> options) {
         this.worker = worker;
         this.partition = partition;
         this.handler = handler;

@@ -42,15 +42,15 @@ public record PendingEvent(
                 value.get("state").text(),
                 value.get("consumer").textIfAny(),
                 Math.toIntExact(value.get("delivery_count").integer()),
-                RoomResponseFields.time(value.get("handed_out_at")),
-                RoomResponseFields.timeIfAny(value.get("deadline")),
+                RoomResponseDecoder.time(value.get("handed_out_at")),
+                RoomResponseDecoder.timeIfAny(value.get("deadline")),
                 value.get("reason").textIfAny(),
-                RoomResponseFields.timeIfAny(value.get("died_at")),
+                RoomResponseDecoder.timeIfAny(value.get("died_at")),
                 value.get("last_error").textIfAny(),
-                RoomResponseFields.list(
+                RoomResponseDecoder.list(
                         value.get("history"),
                         each -> new Attempt(
-                                RoomResponseFields.time(each.get("ended_at")),
+                                RoomResponseDecoder.time(each.get("ended_at")),
                                 each.get("how").text(),
                                 each.get("consumer").textIfAny())));
     }

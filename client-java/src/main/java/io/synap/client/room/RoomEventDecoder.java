@@ -38,7 +38,7 @@ final class RoomEventDecoder<T> {
                 members.apply("key").textIfAny(),
                 data(id, members),
                 texts(members.apply("headers")),
-                RoomResponseFields.time(members.apply("timestamp")),
+                RoomResponseDecoder.time(members.apply("timestamp")),
                 texts(members.apply("metadata")),
                 fields(members.apply("fields")));
     }

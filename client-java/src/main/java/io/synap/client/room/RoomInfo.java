@@ -43,8 +43,8 @@ public record RoomInfo(
                 value.get("last_stream_id").text(),
                 value.get("bytes").integer(),
                 value.get("entries_added").integer(),
-                RoomResponseFields.time(value.get("created_at")),
-                RoomResponseFields.timeIfAny(value.get("oldest_event_at")),
+                RoomResponseDecoder.time(value.get("created_at")),
+                RoomResponseDecoder.timeIfAny(value.get("oldest_event_at")),
                 settings(value));
     }
 

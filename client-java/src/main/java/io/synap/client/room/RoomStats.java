@@ -29,6 +29,6 @@ public record RoomStats(
                 Math.toIntExact(value.get("subscriber_count").integer()),
                 value.get("total_published").integer(),
                 value.get("dropped").integer(),
-                RoomResponseFields.time(value.get("created_at")));
+                RoomResponseDecoder.time(value.get("created_at")));
     }
 }

@@ -72,10 +72,10 @@ public final class Rooms<T> {
         return new PagePublisher<>(executor, from -> {
             Arguments arguments = given.copy();
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
-            return caller.call(RoomCommands.SHARED_LIST, arguments, payload -> {
+            return caller.call(ClientRoomCommands.SHARED_LIST, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        RoomResponseFields.list(page.get("data"), SharedGroupInfo::read),
+                        RoomResponseDecoder.list(page.get("data"), SharedGroupInfo::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -101,7 +101,7 @@ public final class Rooms<T> {
     }
 
     public CompletionStage<Void> create(String room, RoomSettings settings) {
-        return caller.call(RoomCommands.CREATE, settings.addTo(of(room)), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.CREATE, settings.addTo(of(room)), ClientRoomCommands.DONE);
     }
 
     /** Creates a room if it does not exist; returns whether it was created. */
@@ -112,19 +112,19 @@ public final class Rooms<T> {
     /** Creates a room, or changes the settings of an existing one; returns whether it was created. */
     public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings) {
         return caller.call(
-                RoomCommands.GET_OR_CREATE,
+                ClientRoomCommands.GET_OR_CREATE,
                 settings.addTo(of(room)),
                 payload -> payload.get("created").tree().flag());
     }
 
     /** Deletes a room with its events and groups. Fails with ROOM_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String room) {
-        return caller.call(RoomCommands.DELETE, of(room), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.DELETE, of(room), ClientRoomCommands.DONE);
     }
 
     /** As {@link #delete}, also for an internal room of the server. */
     public CompletionStage<Void> forceDelete(String room) {
-        return caller.call(RoomCommands.DELETE, of(room).flag("force", true), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.DELETE, of(room).flag("force", true), ClientRoomCommands.DONE);
     }
 
     /** The rooms whose names start with this prefix, read page by page. */
@@ -133,10 +133,10 @@ public final class Rooms<T> {
         return new PagePublisher<>(executor, from -> {
             Arguments arguments = Arguments.none().text("prefix", prefix).integer("limit", LIST_LIMIT);
             from.ifPresent(cursor -> arguments.text("cursor", cursor));
-            return caller.call(RoomCommands.ROOMS, arguments, payload -> {
+            return caller.call(ClientRoomCommands.ROOMS, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        RoomResponseFields.list(page.get("data"), RoomInfo::read),
+                        RoomResponseDecoder.list(page.get("data"), RoomInfo::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -148,11 +148,11 @@ public final class Rooms<T> {
     }
 
     public CompletionStage<RoomInfo> info(String room) {
-        return caller.call(RoomCommands.INFO, of(room), payload -> RoomInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.INFO, of(room), payload -> RoomInfo.read(payload.tree()));
     }
 
     public CompletionStage<RoomStats> stats(String room) {
-        return caller.call(RoomCommands.STATS, of(room), payload -> RoomStats.read(payload.tree()));
+        return caller.call(ClientRoomCommands.STATS, of(room), payload -> RoomStats.read(payload.tree()));
     }
 
     /** Publishes an event that contains only data. */
@@ -162,7 +162,7 @@ public final class Rooms<T> {
 
     public CompletionStage<PublishedEvent> publish(String room, NewEvent<T> event) {
         return caller.call(
-                RoomCommands.PUBLISH,
+                ClientRoomCommands.PUBLISH,
                 event.addTo(of(room), codec),
                 payload -> PublishedEvent.read(room, payload.tree()));
     }
@@ -175,10 +175,10 @@ public final class Rooms<T> {
         List<Arguments> encoded =
                 all.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
         return caller.call(
-                RoomCommands.PUBLISH_ALL,
+                ClientRoomCommands.PUBLISH_ALL,
                 of(room).objects("events", encoded),
-                payload ->
-                        RoomResponseFields.list(payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
+                payload -> RoomResponseDecoder.list(
+                        payload.tree().get("events"), each -> PublishedEvent.read(room, each)));
     }
 
     /** Reads a page of at most 100 events. */
@@ -200,12 +200,12 @@ public final class Rooms<T> {
         if (wait.isPositive()) {
             arguments.integer("wait_ms", wait.toMillis());
         }
-        return caller.call(RoomCommands.READ, arguments, wait, payload -> {
+        return caller.call(ClientRoomCommands.READ, arguments, wait, payload -> {
             Value page = payload.tree();
             Value metadata = page.get("metadata");
             OptionalLong next = metadata.get("next_offset").integerIfAny();
             return new EventPage<>(
-                    RoomResponseFields.list(page.get("data"), events::read),
+                    RoomResponseDecoder.list(page.get("data"), events::read),
                     next,
                     metadata.get("more").flag());
         });
@@ -214,7 +214,7 @@ public final class Rooms<T> {
     /** Reads one event. Fails with EVENT_NOT_FOUND if it does not exist. */
     public CompletionStage<RoomEvent<T>> get(String room, long offset) {
         return caller.call(
-                RoomCommands.GET,
+                ClientRoomCommands.GET,
                 of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> events.read(payload.tree()));
     }
@@ -222,15 +222,15 @@ public final class Rooms<T> {
     /** Removes one event. Fails with EVENT_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> remove(String room, long offset) {
         return caller.call(
-                RoomCommands.REMOVE,
+                ClientRoomCommands.REMOVE,
                 of(room).integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
-                RoomCommands.DONE);
+                ClientRoomCommands.DONE);
     }
 
     /** Removes the oldest events; returns how many. */
     public CompletionStage<Long> trim(String room, Trim trim) {
         return caller.call(
-                RoomCommands.TRIM,
+                ClientRoomCommands.TRIM,
                 trim.addTo(of(room)),
                 payload -> payload.get("removed").tree().integer());
     }
@@ -238,12 +238,12 @@ public final class Rooms<T> {
     /** The events of all rooms with this correlation id, read page by page; each page is ordered by time. */
     public PagePublisher<RoomEvent<T>> correlated(String correlationId) {
         RoomArgumentChecks.named("correlationId", correlationId);
-        return chain(RoomCommands.CORRELATED, "correlation_id", correlationId);
+        return chain(ClientRoomCommands.CORRELATED, "correlation_id", correlationId);
     }
 
     /** The events that the event with this id caused, directly or indirectly. Each one follows its cause. */
     public PagePublisher<RoomEvent<T>> descendants(String eventId) {
-        return chain(RoomCommands.DESCENDANTS, "id", RoomArgumentChecks.named("eventId", eventId));
+        return chain(ClientRoomCommands.DESCENDANTS, "id", RoomArgumentChecks.named("eventId", eventId));
     }
 
     private PagePublisher<RoomEvent<T>> chain(Command command, String name, String value) {
@@ -253,7 +253,7 @@ public final class Rooms<T> {
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        RoomResponseFields.list(page.get("data"), events::read),
+                        RoomResponseDecoder.list(page.get("data"), events::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -271,7 +271,7 @@ public final class Rooms<T> {
         return new LivePublisher<>(
                 caller.transport(),
                 executor,
-                RoomCommands.FOLLOW,
+                ClientRoomCommands.FOLLOW,
                 options.arguments(RoomArgumentChecks.named("room", room)),
                 options.buffer(),
                 options.from().cursor(),

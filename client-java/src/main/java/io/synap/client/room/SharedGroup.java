@@ -71,23 +71,23 @@ public final class SharedGroup<T> {
         }
         String place = from.place().equals("next") ? "last" : from.place();
         return caller.call(
-                Command.once(RoomCommands.SHARED_CREATE.name()),
+                Command.once(ClientRoomCommands.SHARED_CREATE.name()),
                 settings.addTo(name.copy()).text("from", place),
                 SharedGroup::info);
     }
 
     /** Creates the group, starting with the first event, or changes the settings of an existing one. */
     public CompletionStage<SharedGroupInfo> configure(SharedGroupSettings settings) {
-        return caller.call(RoomCommands.SHARED_CREATE, settings.addTo(name.copy()), SharedGroup::info);
+        return caller.call(ClientRoomCommands.SHARED_CREATE, settings.addTo(name.copy()), SharedGroup::info);
     }
 
     public CompletionStage<SharedGroupInfo> info() {
-        return caller.call(RoomCommands.SHARED, name, SharedGroup::info);
+        return caller.call(ClientRoomCommands.SHARED, name, SharedGroup::info);
     }
 
     /** Removes the group. Fails with GROUP_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete() {
-        return caller.call(RoomCommands.SHARED_DELETE, name, RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.SHARED_DELETE, name, ClientRoomCommands.DONE);
     }
 
     private static SharedGroupInfo info(WireValue payload) {
@@ -120,7 +120,7 @@ public final class SharedGroup<T> {
                 .integer("wait_ms", RoomArgumentChecks.millis("wait", wait));
         lease.ifPresent(length -> arguments.integer("lease_ms", RoomArgumentChecks.someMillis("lease", length)));
         return caller.call(
-                RoomCommands.RECEIVE,
+                ClientRoomCommands.RECEIVE,
                 arguments,
                 wait,
                 payload -> readable(payload.tree().get("data"), unreadable));
@@ -159,7 +159,7 @@ public final class SharedGroup<T> {
                 RedeliveredMetadata.mark(RAW.read(value), value),
                 value.get("receipt").text(),
                 Math.toIntExact(value.get("delivery_count").integer()),
-                RoomResponseFields.timeIfAny(value.get("lease_ends_at")));
+                RoomResponseDecoder.timeIfAny(value.get("lease_ends_at")));
     }
 
     /**
@@ -193,42 +193,42 @@ public final class SharedGroup<T> {
 
     /** Acknowledges an event. Fails with LEASE_LOST if it may have been delivered to another consumer. */
     public CompletionStage<Void> ack(GroupDelivery<T> delivery) {
-        return one(RoomCommands.ACK, name.copy(), delivery);
+        return one(ClientRoomCommands.ACK, name.copy(), delivery);
     }
 
     public CompletionStage<List<Settled>> ackAll(Collection<String> receipts) {
-        return several(RoomCommands.ACK, name.copy(), receipts);
+        return several(ClientRoomCommands.ACK, name.copy(), receipts);
     }
 
     /** Gives an event back, to be delivered again at once, after a delay, or after a growing delay. */
     public CompletionStage<Void> nack(GroupDelivery<T> delivery, EventNack how) {
-        return one(RoomCommands.NACK, how.addTo(name.copy()), delivery);
+        return one(ClientRoomCommands.NACK, how.addTo(name.copy()), delivery);
     }
 
     public CompletionStage<List<Settled>> nackAll(Collection<String> receipts, EventNack how) {
-        return several(RoomCommands.NACK, how.addTo(name.copy()), receipts);
+        return several(ClientRoomCommands.NACK, how.addTo(name.copy()), receipts);
     }
 
     /** Makes an event a dead letter. */
     public CompletionStage<Void> reject(GroupDelivery<T> delivery, String error) {
-        return one(RoomCommands.REJECT, name.copy().text("error", error), delivery);
+        return one(ClientRoomCommands.REJECT, name.copy().text("error", error), delivery);
     }
 
     public CompletionStage<List<Settled>> rejectAll(Collection<String> receipts, String error) {
-        return several(RoomCommands.REJECT, name.copy().text("error", error), receipts);
+        return several(ClientRoomCommands.REJECT, name.copy().text("error", error), receipts);
     }
 
     /** Extends the lease: it ends this long from now. */
     public CompletionStage<Void> extend(GroupDelivery<T> delivery, Duration lease) {
         return one(
-                RoomCommands.EXTEND,
+                ClientRoomCommands.EXTEND,
                 name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
                 delivery);
     }
 
     public CompletionStage<List<Settled>> extendAll(Collection<String> receipts, Duration lease) {
         return several(
-                RoomCommands.EXTEND,
+                ClientRoomCommands.EXTEND,
                 name.copy().integer("lease_ms", RoomArgumentChecks.someMillis("lease", lease)),
                 receipts);
     }
@@ -255,7 +255,7 @@ public final class SharedGroup<T> {
     }
 
     private static List<Settled> results(WireValue payload) {
-        return RoomResponseFields.list(payload.tree().get("results"), each -> {
+        return RoomResponseDecoder.list(payload.tree().get("results"), each -> {
             Value receipt = each.get("receipt");
             return new Settled(
                     receipt.isNull() ? each.get("offset").text() : receipt.text(),
@@ -266,17 +266,19 @@ public final class SharedGroup<T> {
 
     /** The events that were delivered and are not acknowledged, ordered by offset, read page by page. */
     public PagePublisher<PendingEvent> pending() {
-        return list(RoomCommands.PENDING, name);
+        return list(ClientRoomCommands.PENDING, name);
     }
 
     /** The same for one consumer. Fails with CONSUMER_NOT_FOUND if it never received an event. */
     public PagePublisher<PendingEvent> pending(String consumer) {
-        return list(RoomCommands.PENDING, name.copy().text("consumer", RoomArgumentChecks.named("consumer", consumer)));
+        return list(
+                ClientRoomCommands.PENDING,
+                name.copy().text("consumer", RoomArgumentChecks.named("consumer", consumer)));
     }
 
     /** The dead letters with their history, ordered by offset, read page by page. */
     public PagePublisher<PendingEvent> deadLetters() {
-        return list(RoomCommands.DEAD, name);
+        return list(ClientRoomCommands.DEAD, name);
     }
 
     private PagePublisher<PendingEvent> list(Command command, Arguments given) {
@@ -286,7 +288,7 @@ public final class SharedGroup<T> {
             return caller.call(command, arguments, payload -> {
                 Value page = payload.tree();
                 return new PageReader.Page<>(
-                        RoomResponseFields.list(page.get("data"), PendingEvent::read),
+                        RoomResponseDecoder.list(page.get("data"), PendingEvent::read),
                         page.get("metadata").get("cursor").textIfAny());
             });
         });
@@ -295,14 +297,14 @@ public final class SharedGroup<T> {
     /** Returns one dead letter. Fails with EVENT_NOT_FOUND if there is none with this offset. */
     public CompletionStage<PendingEvent> deadLetter(long offset) {
         return caller.call(
-                RoomCommands.DEAD_GET,
+                ClientRoomCommands.DEAD_GET,
                 name.copy().integer("offset", RoomArgumentChecks.notNegative("offset", offset)),
                 payload -> PendingEvent.read(payload.tree()));
     }
 
     /** Makes dead letters available to consumers again. */
     public CompletionStage<List<Settled>> redrive(Collection<Long> offsets) {
-        return caller.call(RoomCommands.REDRIVE, offsets(offsets), RESULTS);
+        return caller.call(ClientRoomCommands.REDRIVE, offsets(offsets), RESULTS);
     }
 
     /**
@@ -312,7 +314,7 @@ public final class SharedGroup<T> {
      */
     public CompletionStage<EventRedriveState> redrive(DeadEvents which, int perSecond) {
         return caller.call(
-                RoomCommands.REDRIVE,
+                ClientRoomCommands.REDRIVE,
                 which.addTo(name.copy())
                         .integer("rate_per_second", RoomArgumentChecks.notNegative("perSecond", perSecond)),
                 SharedGroup::state);
@@ -320,15 +322,15 @@ public final class SharedGroup<T> {
 
     /** Continues a redrive that has stopped. */
     public CompletionStage<EventRedriveState> resumeRedrive() {
-        return caller.call(RoomCommands.REDRIVE, name.copy().flag("resume", true), SharedGroup::state);
+        return caller.call(ClientRoomCommands.REDRIVE, name.copy().flag("resume", true), SharedGroup::state);
     }
 
     public CompletionStage<EventRedriveState> redriveState() {
-        return caller.call(RoomCommands.REDRIVE_STATE, name, SharedGroup::state);
+        return caller.call(ClientRoomCommands.REDRIVE_STATE, name, SharedGroup::state);
     }
 
     public CompletionStage<Void> stopRedrive() {
-        return caller.call(RoomCommands.REDRIVE_STOP, name, RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.REDRIVE_STOP, name, ClientRoomCommands.DONE);
     }
 
     private static EventRedriveState state(WireValue payload) {
@@ -337,11 +339,11 @@ public final class SharedGroup<T> {
 
     /** Removes dead letters; returns how many. */
     public CompletionStage<Long> purge(DeadEvents which) {
-        return caller.call(RoomCommands.PURGE, which.addTo(name.copy()), SharedGroup::purged);
+        return caller.call(ClientRoomCommands.PURGE, which.addTo(name.copy()), SharedGroup::purged);
     }
 
     public CompletionStage<Long> purge(Collection<Long> offsets) {
-        return caller.call(RoomCommands.PURGE, offsets(offsets), SharedGroup::purged);
+        return caller.call(ClientRoomCommands.PURGE, offsets(offsets), SharedGroup::purged);
     }
 
     private static long purged(WireValue payload) {

@@ -64,12 +64,12 @@ public record SharedGroupInfo(
                 value.get("available").integer(),
                 value.get("delayed").integer(),
                 value.get("dead_letters").integer(),
-                RoomResponseFields.list(
+                RoomResponseDecoder.list(
                         value.get("consumers"),
                         each -> new Consumer(
                                 each.get("name").text(),
                                 each.get("pending").integer(),
-                                RoomResponseFields.timeIfAny(each.get("seen_at")))),
+                                RoomResponseDecoder.timeIfAny(each.get("seen_at")))),
                 Counts.read(value.get("counts")),
                 SharedGroupSettings.read(value.get("settings")));
     }

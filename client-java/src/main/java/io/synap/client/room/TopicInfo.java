@@ -24,8 +24,8 @@ public record TopicInfo(String topic, Instant created, List<Partition> partition
     static TopicInfo read(Value value) {
         return new TopicInfo(
                 value.get("topic").text(),
-                RoomResponseFields.time(value.get("created_at")),
-                RoomResponseFields.list(
+                RoomResponseDecoder.time(value.get("created_at")),
+                RoomResponseDecoder.list(
                         value.get("partitions"),
                         each -> new Partition(
                                 Math.toIntExact(each.get("partition_id").integer()),

@@ -48,33 +48,33 @@ public final class Topics<T> {
      */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
-                RoomCommands.TOPIC_CREATE,
+                ClientRoomCommands.TOPIC_CREATE,
                 settings.addTo(
                         of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions))),
-                RoomCommands.DONE);
+                ClientRoomCommands.DONE);
     }
 
     /** Removes a topic with its events and the groups that read it. Fails with TOPIC_NOT_FOUND if it does not exist. */
     public CompletionStage<Void> delete(String topic) {
-        return caller.call(RoomCommands.TOPIC_DELETE, of(topic), RoomCommands.DONE);
+        return caller.call(ClientRoomCommands.TOPIC_DELETE, of(topic), ClientRoomCommands.DONE);
     }
 
     /** The names of all topics, up to the server's limit for one answer. */
     public CompletionStage<List<String>> list() {
         return caller.call(
-                RoomCommands.TOPIC_LIST,
+                ClientRoomCommands.TOPIC_LIST,
                 Arguments.none(),
-                payload -> RoomResponseFields.list(payload.tree().get("topics"), Value::text));
+                payload -> RoomResponseDecoder.list(payload.tree().get("topics"), Value::text));
     }
 
     public CompletionStage<TopicInfo> info(String topic) {
-        return caller.call(RoomCommands.TOPIC_STATS, of(topic), payload -> TopicInfo.read(payload.tree()));
+        return caller.call(ClientRoomCommands.TOPIC_STATS, of(topic), payload -> TopicInfo.read(payload.tree()));
     }
 
     /** Publishes an event to the partition of its key. Events without a key go to the partitions in turn. */
     public CompletionStage<PublishedToTopic> publish(String topic, NewEvent<T> event) {
         return caller.call(
-                RoomCommands.TOPIC_PUBLISH,
+                ClientRoomCommands.TOPIC_PUBLISH,
                 event.addTo(of(topic), codec),
                 payload -> PublishedToTopic.read(topic, payload.tree()));
     }
@@ -82,7 +82,7 @@ public final class Topics<T> {
     /** Publishes an event to this partition. */
     public CompletionStage<PublishedToTopic> publish(String topic, int partition, NewEvent<T> event) {
         return caller.call(
-                RoomCommands.TOPIC_PUBLISH,
+                ClientRoomCommands.TOPIC_PUBLISH,
                 event.addTo(
                         of(topic).integer("partition_id", RoomArgumentChecks.notNegative("partition", partition)),
                         codec),
@@ -97,9 +97,9 @@ public final class Topics<T> {
         List<Arguments> encoded =
                 all.stream().map(each -> each.addTo(Arguments.none(), codec)).toList();
         return caller.call(
-                RoomCommands.TOPIC_PUBLISH,
+                ClientRoomCommands.TOPIC_PUBLISH,
                 of(topic).objects("events", encoded),
-                payload -> RoomResponseFields.list(
+                payload -> RoomResponseDecoder.list(
                         payload.tree().get("results"), each -> PublishedToTopic.read(topic, each)));
     }
 

@@ -26,7 +26,7 @@ final class ClientSubscriptionRegistry {
     /** The maximum number of subscriptions; a server's default limit per connection is lower. */
     private static final int FEEDS_MAX = 100_000;
 
-    private final Outbound outbound;
+    private final ClientCallSender outbound;
     private final long deadlineNanos;
     private final Set<ResumableSubscription> all = ConcurrentHashMap.newKeySet();
     private final Map<String, ResumableSubscription> named = new ConcurrentHashMap<>();
@@ -35,12 +35,12 @@ final class ClientSubscriptionRegistry {
     // Guarded by this.
     private final ArrayDeque<ResumableSubscription> pending = new ArrayDeque<>();
     private final List<ResumableSubscription> later = new ArrayList<>();
-    private @Nullable Connection connection;
+    private @Nullable WebSocketClientConnection connection;
     private int opening;
     private boolean pumping;
     private boolean closed;
 
-    ClientSubscriptionRegistry(Outbound outbound, long deadlineNanos) {
+    ClientSubscriptionRegistry(ClientCallSender outbound, long deadlineNanos) {
         this.outbound = outbound;
         this.deadlineNanos = deadlineNanos;
     }
@@ -48,7 +48,7 @@ final class ClientSubscriptionRegistry {
     Feed open(Feed.Request request, Feed.Listener listener) {
         ResumableSubscription feed = new ResumableSubscription(this, outbound, request, listener, deadlineNanos);
         Optional<SynapClientException> refused;
-        Connection on = null;
+        WebSocketClientConnection on = null;
         synchronized (this) {
             refused = refusal();
             if (refused.isEmpty()) {
@@ -78,7 +78,7 @@ final class ClientSubscriptionRegistry {
      * The connection, if the subscription can be opened at once on the calling thread. Then commands that this thread
      * sends later are executed after it.
      */
-    private synchronized @Nullable Connection admit(ResumableSubscription feed) {
+    private synchronized @Nullable WebSocketClientConnection admit(ResumableSubscription feed) {
         all.add(feed);
         if (connection == null || opening >= OPENING_MAX || !pending.isEmpty()) {
             pending.add(feed);
@@ -101,7 +101,7 @@ final class ClientSubscriptionRegistry {
         }
         while (true) {
             ResumableSubscription next;
-            Connection on;
+            WebSocketClientConnection on;
             synchronized (this) {
                 on = connection;
                 next = on == null || opening >= OPENING_MAX ? null : pending.poll();
@@ -116,7 +116,7 @@ final class ClientSubscriptionRegistry {
     }
 
     /** An attempt to open a subscription has ended, so another one may start. */
-    void opened(Connection on) {
+    void opened(WebSocketClientConnection on) {
         synchronized (this) {
             if (on != connection) {
                 return;
@@ -181,7 +181,7 @@ final class ClientSubscriptionRegistry {
     }
 
     /** There is a new connection. */
-    void connected(Connection next) {
+    void connected(WebSocketClientConnection next) {
         synchronized (this) {
             if (closed) {
                 return;

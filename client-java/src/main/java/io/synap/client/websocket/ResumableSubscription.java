@@ -37,17 +37,17 @@ final class ResumableSubscription implements Feed {
     }
 
     private final ClientSubscriptionRegistry feeds;
-    private final Outbound outbound;
+    private final ClientCallSender outbound;
     private final Request request;
     private final Command command;
-    private final SerialListener told;
+    private final SerialSubscriptionListener told;
     private final long deadlineNanos;
     private final long firstDeadline;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     // Guarded by this.
     private State state = State.WAITING;
-    private @Nullable Connection on;
+    private @Nullable WebSocketClientConnection on;
     private String name = "";
     private final SubscriptionResumePosition position;
     private boolean openedBefore;
@@ -60,7 +60,7 @@ final class ResumableSubscription implements Feed {
 
     ResumableSubscription(
             ClientSubscriptionRegistry feeds,
-            Outbound outbound,
+            ClientCallSender outbound,
             Request request,
             Listener listener,
             long deadlineNanos) {
@@ -68,14 +68,14 @@ final class ResumableSubscription implements Feed {
         this.outbound = outbound;
         this.request = request;
         this.command = Command.once(request.command().name());
-        this.told = new SerialListener(listener);
+        this.told = new SerialSubscriptionListener(listener);
         this.position = new SubscriptionResumePosition(request.cursor());
         this.deadlineNanos = deadlineNanos;
         this.firstDeadline = System.nanoTime() + deadlineNanos;
     }
 
     /** Starts to open it. */
-    void subscribe(Connection next) {
+    void subscribe(WebSocketClientConnection next) {
         int credit = told.credit(request.credit());
         Arguments arguments = request.arguments().copy();
         String now;
@@ -108,14 +108,14 @@ final class ResumableSubscription implements Feed {
             }
             feeds.opened(next);
         });
-        outbound.sendFirst(new OutboundCall(call, next));
+        outbound.sendFirst(new OutboundClientCall(call, next));
     }
 
     private Call<Value> call(Command asked, Arguments arguments) {
         return new Call<>(asked, arguments, WireValue::tree, System.nanoTime() + deadlineNanos);
     }
 
-    private void opened(Connection where, String as, Value description) {
+    private void opened(WebSocketClientConnection where, String as, Value description) {
         boolean wanted;
         synchronized (this) {
             if (on != where || !name.equals(as)) {
@@ -137,7 +137,7 @@ final class ResumableSubscription implements Feed {
         sendCredit();
     }
 
-    private void refused(Connection where, String as, Throwable failure) {
+    private void refused(WebSocketClientConnection where, String as, Throwable failure) {
         SynapClientException reason = failure instanceof SynapClientException known
                 ? known
                 : SynapClientException.of(ClientFault.PROTOCOL_BROKEN, String.valueOf(failure.getMessage()), failure);
@@ -174,7 +174,7 @@ final class ResumableSubscription implements Feed {
     }
 
     /** Opens it again on the same connection, after a pause. */
-    private void reopen(Connection where, String as) {
+    private void reopen(WebSocketClientConnection where, String as) {
         boolean wasOpen;
         synchronized (this) {
             if (state == State.OVER || on != where || !name.equals(as)) {
@@ -219,7 +219,7 @@ final class ResumableSubscription implements Feed {
     }
 
     void event(WireEvent event) {
-        Connection where;
+        WebSocketClientConnection where;
         synchronized (this) {
             where = on;
             if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
@@ -253,7 +253,7 @@ final class ResumableSubscription implements Feed {
 
     /** Sends credit to the server, one message at a time. */
     private void sendCredit() {
-        Connection where;
+        WebSocketClientConnection where;
         String as;
         long amount;
         synchronized (this) {
@@ -269,10 +269,10 @@ final class ResumableSubscription implements Feed {
         Call<Value> call =
                 call(CREDIT, Arguments.none().text("subscription", as).integer("credit", amount));
         var _ = call.whenComplete((answer, failure) -> credited(where, as, failure));
-        outbound.sendOwn(new OutboundCall(call, where));
+        outbound.sendOwn(new OutboundClientCall(call, where));
     }
 
-    private void credited(Connection where, String as, @Nullable Throwable failure) {
+    private void credited(WebSocketClientConnection where, String as, @Nullable Throwable failure) {
         synchronized (this) {
             if (on != where || !name.equals(as)) {
                 return;
@@ -300,7 +300,7 @@ final class ResumableSubscription implements Feed {
             return;
         }
         told.ended(reason);
-        Connection where;
+        WebSocketClientConnection where;
         String as;
         synchronized (this) {
             where = on;
@@ -327,7 +327,7 @@ final class ResumableSubscription implements Feed {
         return was;
     }
 
-    private void sendClose(Connection where, String as) {
+    private void sendClose(WebSocketClientConnection where, String as) {
         Call<Value> closing = call(CLOSE, Arguments.none().text("subscription", as));
         // If the server cannot be notified, the closed connection has ended the subscription there.
         var _ = closing.whenComplete((answer, failure) -> {
@@ -335,7 +335,7 @@ final class ResumableSubscription implements Feed {
                 closed.complete(null);
             }
         });
-        outbound.sendOwn(new OutboundCall(closing, where));
+        outbound.sendOwn(new OutboundClientCall(closing, where));
     }
 
     private synchronized boolean isOver() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens connections, one at a time. Thread-safe: one thread connects, and others may cancel it. */
 final class WebSocketDialer {
     private final SecureRandom random = new SecureRandom();
-    private final Connection.Owner owner;
+    private final WebSocketClientConnection.Owner owner;
     private final int inFlightMax;
     private final long timeoutNanos;
     private final TlsFiles tls;
@@ -27,7 +27,11 @@ final class WebSocketDialer {
     private boolean closed;
 
     WebSocketDialer(
-            Connection.Owner owner, int inFlightMax, long timeoutNanos, TlsFiles tls, Supplier<String> authorization) {
+            WebSocketClientConnection.Owner owner,
+            int inFlightMax,
+            long timeoutNanos,
+            TlsFiles tls,
+            Supplier<String> authorization) {
         this.authorization = authorization;
         this.owner = owner;
         this.inFlightMax = inFlightMax;
@@ -41,11 +45,11 @@ final class WebSocketDialer {
      *
      * @throws IOException if it does not succeed
      */
-    Connection dial(URI endpoint) throws IOException {
+    WebSocketClientConnection dial(URI endpoint) throws IOException {
         return dial(endpoint, InetAddress.getAllByName(endpoint.getHost()));
     }
 
-    Connection dial(URI endpoint, InetAddress... addresses) throws IOException {
+    WebSocketClientConnection dial(URI endpoint, InetAddress... addresses) throws IOException {
         StringJoiner reasons = new StringJoiner("; ");
         for (InetAddress address : addresses) {
             try {
@@ -60,7 +64,7 @@ final class WebSocketDialer {
         throw new IOException(reasons.toString());
     }
 
-    private Connection connect(URI endpoint, InetAddress address) throws IOException {
+    private WebSocketClientConnection connect(URI endpoint, InetAddress address) throws IOException {
         Socket socket = new Socket();
         begin(socket);
         boolean done = false;
@@ -71,7 +75,8 @@ final class WebSocketDialer {
             Socket secured = endpoint.getScheme().equals("wss")
                     ? tls.connect(socket, endpoint.getHost(), endpoint.getPort())
                     : socket;
-            Connection connection = new Connection(owner, inFlightMax, socket, secured, random);
+            WebSocketClientConnection connection =
+                    new WebSocketClientConnection(owner, inFlightMax, socket, secured, random);
             connection.performHandshake(endpoint, authorization.get(), random);
             done = end();
             if (done) {

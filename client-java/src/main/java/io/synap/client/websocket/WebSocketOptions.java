@@ -103,9 +103,9 @@ public record WebSocketOptions(
      * @throws IllegalArgumentException unless it is a power of two within the session's window
      */
     public static void checkInFlight(int calls) {
-        if (calls < 1 || Integer.bitCount(calls) != 1 || calls > RetrySession.WINDOW) {
+        if (calls < 1 || Integer.bitCount(calls) != 1 || calls > ClientIdempotencySession.WINDOW) {
             throw new IllegalArgumentException(
-                    "inFlightMax must be a power of two up to " + RetrySession.WINDOW + ", not " + calls);
+                    "inFlightMax must be a power of two up to " + ClientIdempotencySession.WINDOW + ", not " + calls);
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
  * <p>It has three threads: the link connects, reads and completes calls; the sender writes frames; the timer sends
  * pings and fails calls whose deadline has passed. All three stop with {@link #close}.
  */
-public final class WebSocketTransport implements Transport, Connection.Owner {
+public final class WebSocketTransport implements Transport, WebSocketClientConnection.Owner {
     private static final System.Logger LOG = System.getLogger(WebSocketTransport.class.getName());
     private static final long SWEEP_MILLIS = 20;
     private static final long LEAVE_MILLIS_MAX = 500;
@@ -32,11 +32,11 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     private final List<CallObserver> observers;
     private final WebSocketDialer dialer;
     private final LongSupplier timerNanos;
-    final Outbound outbound;
+    final ClientCallSender outbound;
     private final ClientSubscriptionRegistry feeds;
-    private final ClientThread link = new ClientThread(this::keepConnected, "synap-client-link");
-    private final ClientThread sender;
-    private final ClientThread timer = new ClientThread(this::watch, "synap-client-timer");
+    private final ClientTransportThread link = new ClientTransportThread(this::keepConnected, "synap-client-link");
+    private final ClientTransportThread sender;
+    private final ClientTransportThread timer = new ClientTransportThread(this::watch, "synap-client-timer");
 
     /** Confined to the timer. */
     private long pingedNanos;
@@ -74,9 +74,9 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
                 options.connectTimeout().toNanos(),
                 options.tls(),
                 options.authorization());
-        this.outbound = new Outbound(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
+        this.outbound = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
         this.feeds = new ClientSubscriptionRegistry(outbound, feedDeadline.toNanos());
-        this.sender = new ClientThread(outbound, "synap-client-sender");
+        this.sender = new ClientTransportThread(outbound, "synap-client-sender");
         link.start();
         sender.start();
         timer.start();
@@ -84,7 +84,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
 
     @Override
     public void send(Call<?> call) {
-        outbound.send(new OutboundCall(call, null));
+        outbound.send(new OutboundClientCall(call, null));
     }
 
     @Override
@@ -135,7 +135,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
 
     /** Connects, and serves the connection until it ends; false if it could not be opened. */
     private boolean serve(URI endpoint) {
-        Connection connection;
+        WebSocketClientConnection connection;
         try {
             connection = dialer.dial(endpoint);
         } catch (IOException | RuntimeException failed) {
@@ -190,7 +190,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     }
 
     /** False if the client was closed meanwhile. */
-    private synchronized boolean begin(Connection connection) {
+    private synchronized boolean begin(WebSocketClientConnection connection) {
         if (closed) {
             return false;
         }
@@ -215,7 +215,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
     }
 
     @Override
-    public void answered(OutboundCall flight) {
+    public void answered(OutboundClientCall flight) {
         outbound.answered(flight);
     }
 
@@ -250,7 +250,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
         dialer.failOverdue(now);
         outbound.failOverdue(now);
         feeds.failOverdue(now);
-        Connection open = outbound.connection();
+        WebSocketClientConnection open = outbound.connection();
         if (open == null) {
             return;
         }
@@ -274,7 +274,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
             closing = true;
         }
         outbound.refuseCalls();
-        if (ClientThread.isCurrent()) {
+        if (ClientTransportThread.isCurrent()) {
             // The answers arrive on this thread, so another one must wait for them.
             OwnThreads.BACKGROUND.execute(this::finish);
         } else {
@@ -290,7 +290,7 @@ public final class WebSocketTransport implements Transport, Connection.Owner {
         }
         feeds.close();
         dialer.close();
-        Connection open = outbound.connection();
+        WebSocketClientConnection open = outbound.connection();
         outbound.close();
         if (open != null) {
             // The server closes the connection now, which ends the link.

@@ -1,8 +1,8 @@
 /**
  * The transport over a WebSocket, with protobuf frames that contain many calls. Reading order:
- * {@code WebSocketTransport}, {@code Outbound} with {@code CallSendQueue} and {@code RetrySession}, {@code Connection}
+ * {@code WebSocketTransport}, {@code ClientCallSender} with {@code ClientSendQueue} and {@code ClientIdempotencySession}, {@code WebSocketClientConnection}
  * with {@code WebSocketClientHandshake}, {@code WebSocketFrameInput}, {@code WebSocketFrameOutput} and
- * {@code InFlightCalls}, then {@code ClientSubscriptionRegistry}.
+ * {@code InFlightClientCalls}, then {@code ClientSubscriptionRegistry}.
  */
 @NullMarked
 package io.synap.client.websocket;

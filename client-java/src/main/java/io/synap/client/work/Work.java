@@ -56,8 +56,8 @@ public final class Work<T> implements Worker {
 
     // Guarded by this.
     private final ArrayDeque<T> waiting = new ArrayDeque<>();
-    private final List<HandlerSlot<T>> slots = new ArrayList<>();
-    private final ArrayDeque<HandlerSlot<T>> resting = new ArrayDeque<>();
+    private final List<WorkerConcurrencySlot<T>> slots = new ArrayList<>();
+    private final ArrayDeque<WorkerConcurrencySlot<T>> resting = new ArrayDeque<>();
     private State state = State.RUNNING;
     private @Nullable Intake intake;
     private @Nullable Rhythm beats;
@@ -83,7 +83,7 @@ public final class Work<T> implements Worker {
         this.executor = new PatientExecutor(executor);
         this.listener = GuardedListener.of(listener);
         for (int i = 0; i < options.concurrency(); i++) {
-            HandlerSlot<T> slot = new HandlerSlot<>();
+            WorkerConcurrencySlot<T> slot = new WorkerConcurrencySlot<>();
             slots.add(slot);
             resting.add(slot);
         }
@@ -173,7 +173,7 @@ public final class Work<T> implements Worker {
 
     /** Starts an idle slot if there are items for it. */
     private void wake() {
-        HandlerSlot<T> slot;
+        WorkerConcurrencySlot<T> slot;
         synchronized (this) {
             if (!hasWork()) {
                 return;
@@ -185,7 +185,7 @@ public final class Work<T> implements Worker {
         }
     }
 
-    private void run(HandlerSlot<T> slot) {
+    private void run(WorkerConcurrencySlot<T> slot) {
         long began = System.nanoTime();
         while (take(slot)) {
             wake();
@@ -212,7 +212,7 @@ public final class Work<T> implements Worker {
     }
 
     /** Assigns items to the slot; false if there are none and it becomes idle. */
-    private synchronized boolean take(HandlerSlot<T> slot) {
+    private synchronized boolean take(WorkerConcurrencySlot<T> slot) {
         if (!waiting.isEmpty() && waiting.size() < options.batchMax() && !gathering) {
             gather();
         }
@@ -249,7 +249,7 @@ public final class Work<T> implements Worker {
         }
     }
 
-    private CompletionStage<?> handle(HandlerSlot<T> slot) {
+    private CompletionStage<?> handle(WorkerConcurrencySlot<T> slot) {
         try {
             return Objects.requireNonNull(handler.handle(slot.items), "the handler's stage");
         } catch (Throwable thrown) {
@@ -263,14 +263,14 @@ public final class Work<T> implements Worker {
     /**
      * The thread has left the handler, so it must no longer be interrupted; an interruption of the handler is cleared.
      */
-    private synchronized void left(HandlerSlot<T> slot) {
+    private synchronized void left(WorkerConcurrencySlot<T> slot) {
         slot.thread = null;
         if (slot.abandoned) {
             var _ = Thread.interrupted();
         }
     }
 
-    private void finish(HandlerSlot<T> slot, @Nullable Throwable failure) {
+    private void finish(WorkerConcurrencySlot<T> slot, @Nullable Throwable failure) {
         List<T> items = slot.items;
         synchronized (this) {
             if (slot.abandoned) {
@@ -318,7 +318,7 @@ public final class Work<T> implements Worker {
         List<T> items = new ArrayList<>();
         synchronized (this) {
             long now = System.nanoTime();
-            for (HandlerSlot<T> slot : slots) {
+            for (WorkerConcurrencySlot<T> slot : slots) {
                 if (now - slot.sinceNanos <= options.keepMax().toNanos()) {
                     items.addAll(slot.items);
                 }
@@ -391,7 +391,7 @@ public final class Work<T> implements Worker {
             if (state == State.OVER) {
                 return;
             }
-            for (HandlerSlot<T> slot : slots) {
+            for (WorkerConcurrencySlot<T> slot : slots) {
                 if (!slot.items.isEmpty() && !slot.abandoned) {
                     slot.abandoned = true;
                     rest.addAll(slot.items);

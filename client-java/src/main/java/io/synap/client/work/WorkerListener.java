@@ -24,6 +24,6 @@ public interface WorkerListener {
 
     /** A listener that writes warnings to the system's log. */
     static WorkerListener logging() {
-        return LoggingListener.INSTANCE;
+        return LoggingWorkerListener.INSTANCE;
     }
 }

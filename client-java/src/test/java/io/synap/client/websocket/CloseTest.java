@@ -108,7 +108,7 @@ final class CloseTest {
             // Before the call is sent: otherwise the callback could run on this thread.
             CompletableFuture<Boolean> onItsThread = read.thenApply(value -> {
                 client.close();
-                return ClientThread.isCurrent();
+                return ClientTransportThread.isCurrent();
             });
             client.send(read);
             assertThat(onItsThread.get(30, TimeUnit.SECONDS)).isTrue();

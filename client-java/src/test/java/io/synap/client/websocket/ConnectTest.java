@@ -85,9 +85,9 @@ final class ConnectTest {
 
     @Test
     void aNameMayHaveAddressesWhereNobodyListens() throws Exception {
-        Connection.Owner nobody = new Connection.Owner() {
+        WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
-            public void answered(OutboundCall flight) {}
+            public void answered(OutboundClientCall flight) {}
 
             @Override
             public void event(WireEvent event) {}
@@ -99,7 +99,7 @@ final class ConnectTest {
                 new ScriptedServer(wire -> wire.performHandshake().ignoreAll())) {
             WebSocketDialer dialer = new WebSocketDialer(
                     nobody, 4, TimeUnit.SECONDS.toNanos(20), TlsFiles.NONE, WebSocketOptions.ANONYMOUS);
-            Connection connection =
+            WebSocketClientConnection connection =
                     dialer.dial(server.uri(), InetAddress.getByName("127.0.0.2"), InetAddress.getLoopbackAddress());
             connection.abort();
             assertThat(server.accepted()).isEqualTo(1);

@@ -193,7 +193,7 @@ final class LostConnectionTest {
         try (ScriptedServer server = new ScriptedServer(patient);
                 WebSocketTransport client = timer.client(TransportFixtures.DEADLINE, server.uri())) {
             assertThat(wires.take().pongs().take()).isEqualTo("ab");
-            Connection connection = Objects.requireNonNull(client.outbound.connection());
+            WebSocketClientConnection connection = Objects.requireNonNull(client.outbound.connection());
             long alive = connection.aliveNanos();
             long silenceEnd = alive + TransportFixtures.DEADLINE.toNanos();
             timer.set(silenceEnd);

@@ -48,12 +48,12 @@ final class TransportBackpressureTest {
         try (ScriptedServer server = new ScriptedServer(FIRST_LAST);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> writes = new ArrayList<>();
-            for (int i = 0; i < RetrySession.WINDOW + 200; i++) {
+            for (int i = 0; i < ClientIdempotencySession.WINDOW + 200; i++) {
                 writes.add(call(client, TransportFixtures.WRITE));
             }
-            assertThat(result(writes.get(RetrySession.WINDOW - 1))).isEqualTo("done");
+            assertThat(result(writes.get(ClientIdempotencySession.WINDOW - 1))).isEqualTo("done");
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
-            assertThat(writes.subList(RetrySession.WINDOW, writes.size()))
+            assertThat(writes.subList(ClientIdempotencySession.WINDOW, writes.size()))
                     .as("one window after the first, nothing more is sent")
                     .noneMatch(CompletableFuture::isDone);
 
@@ -88,7 +88,7 @@ final class TransportBackpressureTest {
         try (ScriptedServer server = new ScriptedServer(script);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             List<Call<Value>> waits = new ArrayList<>();
-            for (int i = 0; i < 2 * InFlightCalls.WAITS_MAX; i++) {
+            for (int i = 0; i < 2 * InFlightClientCalls.WAITS_MAX; i++) {
                 Call<Value> call = new Call<>(
                         Command.once("wait"),
                         Arguments.none(),
@@ -98,12 +98,12 @@ final class TransportBackpressureTest {
                 client.send(call);
                 waits.add(call);
             }
-            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightCalls.WAITS_MAX);
+            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.WAITS_MAX);
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
-            for (Call<Value> each : waits.subList(0, InFlightCalls.WAITS_MAX)) {
+            for (Call<Value> each : waits.subList(0, InFlightClientCalls.WAITS_MAX)) {
                 assertThat(result(each)).isEqualTo("done");
             }
-            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightCalls.WAITS_MAX);
+            AwaitilityDefaults.await().until(() -> waiting.get() == InFlightClientCalls.WAITS_MAX);
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
             for (Call<Value> each : waits) {
                 assertThat(result(each)).isEqualTo("done");
@@ -241,12 +241,12 @@ final class TransportBackpressureTest {
 
     @Test
     void theSizeOfWaitingCallsIsLimited() throws Exception {
-        CallSendQueue backlog = new CallSendQueue(new RetrySession(), 1000, 10_000);
+        ClientSendQueue backlog = new ClientSendQueue(new ClientIdempotencySession(), 1000, 10_000);
         backlog.put(flight(4_000), Optional.empty());
         backlog.put(flight(4_000), Optional.empty());
         assertThat(backlog.offer(flight(4_000))).isInstanceOf(UnavailableException.class);
         assertThat(backlog.close()).hasSize(2);
-        CallSendQueue empty = new CallSendQueue(new RetrySession(), 1000, 10_000);
+        ClientSendQueue empty = new ClientSendQueue(new ClientIdempotencySession(), 1000, 10_000);
         assertThat(empty.offer(flight(100_000)))
                 .as("one that is larger goes alone")
                 .isNull();
@@ -259,8 +259,8 @@ final class TransportBackpressureTest {
         throw (E) thrown;
     }
 
-    private static OutboundCall flight(int bytes) {
-        return new OutboundCall(
+    private static OutboundClientCall flight(int bytes) {
+        return new OutboundClientCall(
                 new Call<>(
                         TransportFixtures.READ,
                         Arguments.none().bytes("value", new byte[bytes]),

@@ -3,7 +3,7 @@ package io.synap.engine.family;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 
 /**
  * One kind of data that a shard stores in addition to keys: queues, rooms, topics, sessions, records. Confined to its shard's lock, except
@@ -49,7 +49,7 @@ public interface DataTypeStore {
      * @param now never earlier than the shard's time
      * @param sink receives the results, see each operation
      */
-    void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink);
+    void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink);
 
     /**
      * The maximum number of logical bytes that an operation would add, minus what it removes; 0 if it would be refused
@@ -88,7 +88,7 @@ public interface DataTypeStore {
      * A 64-bit digest of the state, which is the same on every copy. Of messages, events and other data without limit, it visits only
      * the sample.
      */
-    long digest(DigestSample sample);
+    long digest(ShardDigestRange sample);
 
     /** Removes everything. */
     void reset();

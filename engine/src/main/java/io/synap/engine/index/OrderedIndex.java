@@ -30,7 +30,7 @@ public final class OrderedIndex {
     /** The number of levels above the leaves. */
     private int height;
     /** The root's capacity in items. */
-    private int room;
+    private int rootCapacity;
 
     public OrderedIndex(SlabAllocator slab) {
         this.slab = slab;
@@ -63,8 +63,10 @@ public final class OrderedIndex {
     public void insert(long major, long minor, long payload) {
         if (root == 0) {
             resize(ROOM_MIN);
-        } else if (height == 0 && OrderedIndexNode.count(root) == room && room < OrderedIndexNode.ITEMS_MAX) {
-            resize(2 * room);
+        } else if (height == 0
+                && OrderedIndexNode.count(root) == rootCapacity
+                && rootCapacity < OrderedIndexNode.ITEMS_MAX) {
+            resize(2 * rootCapacity);
         }
         long right = insert(root, height, major, minor, payload);
         if (right != 0) {
@@ -91,17 +93,17 @@ public final class OrderedIndex {
         if (count == 0) {
             slab.free(root);
             root = 0;
-        } else if (height == 0 && room > ROOM_MIN && count <= room / 4) {
-            resize(room / 2);
+        } else if (height == 0 && rootCapacity > ROOM_MIN && count <= rootCapacity / 4) {
+            resize(rootCapacity / 2);
         }
         return true;
     }
 
     /** Changes the size of the only node, if there is one. */
     private void resize(int wanted) {
-        room = Math.min(wanted, OrderedIndexNode.ITEMS_MAX);
+        rootCapacity = Math.min(wanted, OrderedIndexNode.ITEMS_MAX);
         long before = root;
-        root = newNode(room);
+        root = newNode(rootCapacity);
         if (before != 0) {
             OrderedIndexNode.move(before, 0, root);
             slab.free(before);

@@ -3,7 +3,7 @@ package io.synap.engine.kv;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first tree has the items by the hash of their member, or those of a list by rank. The second has members by a score: all of a
  * sorted set, and the fields of a hash that have a deadline, which is their score. When a long range is removed from a sorted set, its
- * members stay in the first tree for a while, see {@link LazyRangeDeleter}; the second tree alone decides what the set has.
+ * members stay in the first tree for a while, see {@link SortedSetLazyDeleter}; the second tree alone decides what the set has.
  */
-final class BTreeCollection extends CollectionEncoding {
+final class BTreeCollection extends EncodedCollection {
     static final int VALUE_BYTES_MAX = 3 * Long.BYTES + KeyValueEntry.TIMED_BYTES;
 
     /** About this much of a collection is in a sample. */
@@ -100,7 +100,7 @@ final class BTreeCollection extends CollectionEncoding {
     }
 
     /** A digest of the items; for a sample, of some of them. */
-    long digest(long state, DigestSample sample) {
+    long digest(long state, ShardDigestRange sample) {
         long count = count();
         int turns = sample.bits() == 0
                 ? 1

@@ -69,7 +69,7 @@ public final class BTreePageAllocator {
         return slab.allocate(BTreePage.BYTES);
     }
 
-    /** Whether a {@link TreePageDefragmenter} pays; then it must follow. */
+    /** Whether a {@link BTreeDefragmenter} pays; then it must follow. */
     boolean beginCompaction() {
         if (unused != 0 || peak - allocated < Math.max(COMPACTED_PAGES_MIN, peak / 4)) {
             return false;

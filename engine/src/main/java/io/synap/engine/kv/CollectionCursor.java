@@ -2,7 +2,7 @@ package io.synap.engine.kv;
 
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,7 @@ public final class CollectionCursor implements AutoCloseable {
 
     private @Nullable PackedCollection packed;
     private @Nullable BTreePageAllocator pages;
-    private CollectionEncoding form = trees;
+    private EncodedCollection form = trees;
     private long time;
     private long ranks;
     private long size;
@@ -45,7 +45,7 @@ public final class CollectionCursor implements AutoCloseable {
     private long pieces;
 
     /** Adds the items of an entry with trees to a digest. */
-    public static long digest(long entry, long state, DigestSample sample) {
+    public static long digest(long entry, long state, ShardDigestRange sample) {
         return new BTreeCollection(null).open(entry).digest(state, sample);
     }
 
@@ -70,7 +70,7 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** The number of items in the entry of a collection. */
     public static long size(long entry, long now) {
-        CollectionEncoding form = KeyValueEntry.has(entry, KeyValueEntry.TREES)
+        EncodedCollection form = KeyValueEntry.has(entry, KeyValueEntry.TREES)
                 ? new BTreeCollection(null).open(entry)
                 : new PackedCollection().open(entry);
         return form.count() - form.countExpired(now);

@@ -5,13 +5,13 @@ import io.synap.protocol.operation.ValueType;
 
 /**
  * A collection while an operation changes it, until it is stored in its entry again. Confined to its shard's lock. The changes are those
- * of {@link CollectionEncoding}. A small collection that outgrows its limits becomes a large one, and stays so.
+ * of {@link EncodedCollection}. A small collection that outgrows its limits becomes a large one, and stays so.
  */
 final class CollectionEditor {
     /** A sorted set that keeps no more than this after a long range is removed gets a new first tree. */
     private static final int REBUILT_MAX = 2048;
 
-    final LazyRangeDeleter leftovers;
+    final SortedSetLazyDeleter leftovers;
 
     private final KeySpace keys;
     private final PackedCollection packed = new PackedCollection();
@@ -19,7 +19,7 @@ final class CollectionEditor {
     private final ValuePatch content = new ValuePatch();
     private final NativeBuffer roots = new NativeBuffer(BTreeCollection.VALUE_BYTES_MAX);
 
-    private CollectionEncoding form = packed;
+    private EncodedCollection form = packed;
     private long key;
     private int keyLength;
     private long hash;
@@ -33,7 +33,7 @@ final class CollectionEditor {
         BTreeEditor editor = new BTreeEditor(keys.pages);
         this.keys = keys;
         this.trees = new BTreeCollection(editor);
-        this.leftovers = new LazyRangeDeleter(keys, editor);
+        this.leftovers = new SortedSetLazyDeleter(keys, editor);
     }
 
     /** @param entry what it starts with: the entry in the slot, or 0 for nothing */
@@ -48,7 +48,7 @@ final class CollectionEditor {
     }
 
     /** To read it. */
-    CollectionEncoding form() {
+    EncodedCollection form() {
         return form;
     }
 
@@ -60,7 +60,7 @@ final class CollectionEditor {
         return form.count() - form.countExpired(now);
     }
 
-    private CollectionEncoding changing() {
+    private EncodedCollection changing() {
         if (!changed && inPlace) {
             keys.pages.releaseClosed();
             keys.beforeTreesChange(hash, slot);
@@ -105,7 +105,7 @@ final class CollectionEditor {
 
     void removeRange(long from, long count) {
         long kept = changing().count() - count;
-        if (form != trees || trees.type != ValueType.SORTED_SET || count < LazyRangeDeleter.RANGE_MIN) {
+        if (form != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
             form.removeRange(from, count);
         } else if (kept <= Math.min(count, REBUILT_MAX)) {
             trees.cutRange(from, count);

@@ -23,7 +23,7 @@ public final class CollectionOperationExecutor {
 
     private final KeySpace keys;
     private final CollectionEditor draft;
-    private final TreePageDefragmenter compaction;
+    private final BTreeDefragmenter compaction;
     private final OperationBodyReader body = new OperationBodyReader();
     private final CollectionElement given = new CollectionElement();
 
@@ -37,7 +37,7 @@ public final class CollectionOperationExecutor {
     public CollectionOperationExecutor(KeySpace keys) {
         this.keys = keys;
         this.draft = new CollectionEditor(keys);
-        this.compaction = new TreePageDefragmenter(keys);
+        this.compaction = new BTreeDefragmenter(keys);
     }
 
     /** About the most logical bytes that an operation adds to a key whose entry is {@code present}, or 0. */

@@ -6,7 +6,7 @@ import io.synap.engine.memory.Varint;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespText;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -285,7 +285,7 @@ final class CollectionScalar {
     }
 
     /** Adds a cell that was read to a digest. */
-    long digest(long state, DigestSample sample) {
+    long digest(long state, ShardDigestRange sample) {
         return kind == LARGE
                 ? LargeValueAllocator.digest(number, state, sample)
                 : KeyHash.mix(state + kind, kind == BYTES ? KeyHash.hash(address, length, 0) : number);

@@ -11,7 +11,7 @@ import static io.synap.protocol.operation.OperationFlags.RETURN_OLD;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -89,7 +89,7 @@ public final class KeyOperationExecutor {
                 }
                 length = Math.max(before, offset + length);
             }
-            case OperationType.INCREMENT -> length = Math.max(before, DecimalText.INTEGER_BYTES_MAX);
+            case OperationType.INCREMENT -> length = Math.max(before, DecimalTextCodec.INTEGER_BYTES_MAX);
             case OperationType.INCREMENT_FLOAT -> length += before;
             case OperationType.TAKE -> {
                 length = Math.max(before, RateLimiterValueCodec.BYTES_MAX);
@@ -112,7 +112,8 @@ public final class KeyOperationExecutor {
     }
 
     /** Executes an operation with this sequence; the outcome shows whether the sequence was used. */
-    public void execute(long op, long sequence, long time, int limit, OperationOutcome outcome, ValueSink sink) {
+    public void execute(
+            long op, long sequence, long time, int limit, OperationOutcome outcome, OperationResultSink sink) {
         begin(op, sequence, time, limit);
         outcome.clear();
         switch (EncodedOperation.type(op)) {
@@ -125,7 +126,7 @@ public final class KeyOperationExecutor {
         }
     }
 
-    private void changeString(OperationOutcome outcome, ValueSink sink) {
+    private void changeString(OperationOutcome outcome, OperationResultSink sink) {
         if (!isString(outcome)) {
             return;
         }
@@ -179,7 +180,7 @@ public final class KeyOperationExecutor {
         return false;
     }
 
-    private void set(OperationOutcome outcome, ValueSink sink) {
+    private void set(OperationOutcome outcome, OperationResultSink sink) {
         if (!reportOld(outcome, sink) || !conditionHolds(outcome)) {
             return;
         }
@@ -198,7 +199,7 @@ public final class KeyOperationExecutor {
         outcome.applied(version);
     }
 
-    private void delete(OperationOutcome outcome, ValueSink sink) {
+    private void delete(OperationOutcome outcome, OperationResultSink sink) {
         if (reportOld(outcome, sink) && conditionHolds(outcome) && present != 0) {
             remove(outcome);
         }
@@ -241,11 +242,11 @@ public final class KeyOperationExecutor {
         long base = 0;
         if (present != 0) {
             int length = KeyValueEntry.valueLength(present);
-            if (KeyValueEntry.isLarge(present) || !DecimalText.isInteger(KeyValueEntry.value(present), length)) {
+            if (KeyValueEntry.isLarge(present) || !DecimalTextCodec.isInteger(KeyValueEntry.value(present), length)) {
                 outcome.rejected(ErrorCode.NOT_INTEGER, presentVersion());
                 return;
             }
-            base = DecimalText.integer(KeyValueEntry.value(present), length);
+            base = DecimalTextCodec.integer(KeyValueEntry.value(present), length);
         }
         long delta = EncodedOperation.argument(operation);
         long sum = base + delta;
@@ -253,25 +254,27 @@ public final class KeyOperationExecutor {
             outcome.rejected(ErrorCode.OVERFLOW, presentVersion());
             return;
         }
-        int length = DecimalText.putInteger(scratch, sum);
+        int length = DecimalTextCodec.putInteger(scratch, sum);
         change(outcome, presentDeadline(), content.replacing(scratch, length));
         outcome.number(sum);
     }
 
-    private void incrementFloat(OperationOutcome outcome, ValueSink sink) {
-        String base =
-                present == 0 ? "0" : DecimalText.text(KeyValueEntry.value(present), KeyValueEntry.valueLength(present));
-        String delta = DecimalText.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
-        BigDecimal left = DecimalText.decimal(base);
-        BigDecimal right = DecimalText.decimal(delta);
+    private void incrementFloat(OperationOutcome outcome, OperationResultSink sink) {
+        String base = present == 0
+                ? "0"
+                : DecimalTextCodec.text(KeyValueEntry.value(present), KeyValueEntry.valueLength(present));
+        String delta =
+                DecimalTextCodec.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+        BigDecimal left = DecimalTextCodec.decimal(base);
+        BigDecimal right = DecimalTextCodec.decimal(delta);
         if (left == null || right == null) {
-            boolean numbers =
-                    (left != null || DecimalText.isInfinity(base)) && (right != null || DecimalText.isInfinity(delta));
+            boolean numbers = (left != null || DecimalTextCodec.isInfinity(base))
+                    && (right != null || DecimalTextCodec.isInfinity(delta));
             ErrorCode error = numbers ? ErrorCode.NAN_OR_INFINITY : ErrorCode.NOT_FLOAT;
             outcome.rejected(error, presentVersion());
             return;
         }
-        byte @Nullable [] sum = DecimalText.sum(left, right);
+        byte @Nullable [] sum = DecimalTextCodec.sum(left, right);
         if (sum == null) {
             outcome.rejected(ErrorCode.NAN_OR_INFINITY, presentVersion());
             return;
@@ -352,7 +355,7 @@ public final class KeyOperationExecutor {
     }
 
     /** Removes at most this many expired keys and fields, each after the sink has received it; returns how many. */
-    public long advance(long most, long sequence, long time, ValueSink sink) {
+    public long advance(long most, long sequence, long time, OperationResultSink sink) {
         long removed = 0;
         while (removed < most && !sink.isFull() && keys.deadlines.firstMajor() <= time) {
             long due = keys.deadlines.firstPayload();
@@ -377,7 +380,7 @@ public final class KeyOperationExecutor {
     }
 
     /** False if the operation is rejected. */
-    private boolean reportOld(OperationOutcome outcome, ValueSink sink) {
+    private boolean reportOld(OperationOutcome outcome, OperationResultSink sink) {
         if ((flags & RETURN_OLD) == 0 || present == 0) {
             return true;
         }

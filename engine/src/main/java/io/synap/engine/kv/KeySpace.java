@@ -3,12 +3,12 @@ package io.synap.engine.kv;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -104,11 +104,11 @@ public final class KeySpace {
         }
     }
 
-    public LargeValue retainLarge(long entry) {
+    public LargeValueHandle retainLarge(long entry) {
         if (!KeyValueEntry.isLarge(entry)) {
             throw new IllegalArgumentException("the entry's value is not large");
         }
-        return new LargeValue(largeValues, KeyValueEntry.pieces(entry));
+        return new LargeValueHandle(largeValues, KeyValueEntry.pieces(entry));
     }
 
     public static long entryAt(long slot) {
@@ -240,7 +240,7 @@ public final class KeySpace {
     }
 
     /** A 64-bit sum over the entries of the sample, independent of their order. */
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         // In a table with another seed they can be anywhere.
         boolean together = sample.seed() == table.seed();
         long sum = 0;
@@ -256,7 +256,7 @@ public final class KeySpace {
         return sum;
     }
 
-    private static long digest(long entry, DigestSample sample) {
+    private static long digest(long entry, ShardDigestRange sample) {
         long hash = KeyHash.hash(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), sample.seed());
         return sample.hasHash(hash) ? KeyValueEntry.digest(entry, sample) : 0;
     }

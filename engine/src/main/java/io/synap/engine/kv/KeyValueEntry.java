@@ -5,7 +5,7 @@ import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 
 /**
  * A key with its value, in one block. Stateless flyweight over the entry's address, which is valid only under the
@@ -160,12 +160,12 @@ public final class KeyValueEntry {
                 + (large ? LargeValueAllocator.bytes(valueLength) : 0);
     }
 
-    /** The access frequency, from 0 to 255 on a logarithmic scale; only with {@link AccessTracking#LFU}. */
+    /** The access frequency, from 0 to 255 on a logarithmic scale; only with {@link LruLfuMode#LFU}. */
     public static int accessFrequency(long entry) {
         return LruLfuClock.counter(access(entry));
     }
 
-    /** The time since the last access; without {@link AccessTracking#LRU}, since the last write. Not with LFU. */
+    /** The time since the last access; without {@link LruLfuMode#LRU}, since the last write. Not with LFU. */
     public static long idleMillis(long entry, long now) {
         return LruLfuClock.idleMillis(access(entry), now);
     }
@@ -233,7 +233,7 @@ public final class KeyValueEntry {
     }
 
     /** A hash of key, value, deadline and version that does not depend on a seed. */
-    static long digest(long entry, DigestSample sample) {
+    static long digest(long entry, ShardDigestRange sample) {
         long digest = KeyHash.hash(key(entry), keyLength(entry), 0);
         digest = KeyHash.mix(digest, version(entry));
         digest = KeyHash.mix(digest, deadline(entry));

@@ -15,17 +15,17 @@ public final class LruLfuClock {
     private static final int LOG_FACTOR = 10;
     private static final long MILLIS_PER_MINUTE = 60_000;
 
-    private AccessTracking tracking;
+    private LruLfuMode tracking;
     private long random;
 
     /** The seed affects only statistics, not the state. */
-    public LruLfuClock(AccessTracking tracking, long seed) {
+    public LruLfuClock(LruLfuMode tracking, long seed) {
         this.tracking = tracking;
         this.random = seed | 1;
     }
 
     /** Existing statistics are misinterpreted at first; eviction soon corrects that. */
-    public void track(AccessTracking wanted) {
+    public void track(LruLfuMode wanted) {
         tracking = wanted;
     }
 
@@ -49,18 +49,18 @@ public final class LruLfuClock {
 
     /** The statistics of a new entry. */
     int created(long now) {
-        return tracking == AccessTracking.LFU ? lfu(minute(now), COUNTER_OF_NEW) : second(now);
+        return tracking == LruLfuMode.LFU ? lfu(minute(now), COUNTER_OF_NEW) : second(now);
     }
 
     /** The statistics of an entry after an access. */
     public int used(int access, long now) {
-        return tracking == AccessTracking.LFU ? counted(access, now) : second(now);
+        return tracking == LruLfuMode.LFU ? counted(access, now) : second(now);
     }
 
     /** An entry's eviction score: the higher, the sooner it is evicted. */
     public long coldness(long entry, long now) {
         int access = KeyValueEntry.access(entry);
-        return tracking == AccessTracking.LFU ? COUNTER_MAX - decayed(access, now) : idleMillis(access, now);
+        return tracking == LruLfuMode.LFU ? COUNTER_MAX - decayed(access, now) : idleMillis(access, now);
     }
 
     private int counted(int access, long now) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A small collection: the value of its entry is a u16 count and the {@link CollectionElement}s in their order. A hash with deadlines ends as {@link
  * KeyValueEntry#TIMED} describes. Changes are made in a copy.
  */
-final class PackedCollection extends CollectionEncoding {
+final class PackedCollection extends EncodedCollection {
     /** As in Redis: for hashes, lists and sets of integers, and for other sets and sorted sets. */
     private static final int ITEMS_MAX = 512;
 

@@ -9,7 +9,7 @@ import io.synap.protocol.memory.RawMemory;
 final class RateLimiterValueCodec {
     private static final byte[] PREFIX = {'g', 'c', 'r', 'a', ':'};
 
-    static final int BYTES_MAX = PREFIX.length + DecimalText.INTEGER_BYTES_MAX;
+    static final int BYTES_MAX = PREFIX.length + DecimalTextCodec.INTEGER_BYTES_MAX;
 
     private RateLimiterValueCodec() {}
 
@@ -21,13 +21,13 @@ final class RateLimiterValueCodec {
         }
         long value = KeyValueEntry.value(entry);
         long digits = value + PREFIX.length;
-        boolean is = RawMemory.same(value, PREFIX.length, PREFIX) && DecimalText.isInteger(digits, length);
-        return is ? Math.max(-1, DecimalText.integer(digits, length)) : -1;
+        boolean is = RawMemory.same(value, PREFIX.length, PREFIX) && DecimalTextCodec.isInteger(digits, length);
+        return is ? Math.max(-1, DecimalTextCodec.integer(digits, length)) : -1;
     }
 
     /** Writes the value and returns its length. */
     static int put(long target, long fullAt) {
         RawMemory.copy(PREFIX, 0, target, PREFIX.length);
-        return PREFIX.length + DecimalText.putInteger(target + PREFIX.length, fullAt);
+        return PREFIX.length + DecimalTextCodec.putInteger(target + PREFIX.length, fullAt);
     }
 }

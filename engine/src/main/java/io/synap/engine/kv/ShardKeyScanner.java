@@ -37,7 +37,7 @@ public final class ShardKeyScanner {
      * when 0 is returned; cursors have at most 43 bits. Every key that exists from the first call to the last is
      * visited at least once, whatever else happens in the shard.
      */
-    public long scan(long cursor, int countHint, long time, EntryVisitor visitor) {
+    public long scan(long cursor, int countHint, long time, KeyScanVisitor visitor) {
         long position = cursor >>> (HOME_BITS + DEPTH_BITS) << (64 - KeyHashTable.DEPTH_MAX);
         int depth = (int) ((cursor >>> HOME_BITS) & ((1 << DEPTH_BITS) - 1));
         int from = (int) (cursor & ((1 << HOME_BITS) - 1));
@@ -72,7 +72,7 @@ public final class ShardKeyScanner {
     }
 
     /** Visits entries whose home slot is near the segment's end but that are stored at its start. */
-    private static void visitWrapped(long segment, long time, EntryVisitor visitor) {
+    private static void visitWrapped(long segment, long time, KeyScanVisitor visitor) {
         for (int at = 0; at < HashTableSegment.SLOTS; at++) {
             long slot = HashTableSegment.slot(segment, at);
             if (slot == 0) {
@@ -84,7 +84,7 @@ public final class ShardKeyScanner {
         }
     }
 
-    private static boolean visit(long slot, long time, EntryVisitor visitor) {
+    private static boolean visit(long slot, long time, KeyScanVisitor visitor) {
         long entry = HashTableSegment.entry(slot);
         if (KeyValueEntry.isExpired(entry, time)) {
             return false;

@@ -1,7 +1,7 @@
 package io.synap.engine.memory;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -208,7 +208,7 @@ public final class LargeValueAllocator {
     }
 
     /** A digest of a value; for a sample, of some of its pieces. */
-    public static long digest(long value, long state, DigestSample sample) {
+    public static long digest(long value, long state, ShardDigestRange sample) {
         int length = length(value);
         int pieces = pieces(length);
         int turns = sample.bits() == 0 ? 1 : Math.ceilDiv(pieces, SAMPLE_PIECES_MAX);

@@ -25,9 +25,9 @@ public final class PagePool implements AutoCloseable {
      */
     private static final int CHUNKS_WITH_ORDINARY_PAGES = 8;
 
-    private final PageChunkDirectory chunks = new PageChunkDirectory();
+    private final PagePoolChunkIndex chunks = new PagePoolChunkIndex();
     /** The chunks with a free page; the last one is used next. */
-    private final List<PageChunk> open = new ArrayList<>();
+    private final List<PagePoolChunk> open = new ArrayList<>();
 
     /** See {@link LargeValueAllocator#leftBytes}. */
     final AtomicLong leftBytes = new AtomicLong();
@@ -48,7 +48,7 @@ public final class PagePool implements AutoCloseable {
     /** Allocates one page, or two adjacent ones. The content is undefined. */
     public synchronized long allocate(int pages) {
         for (int i = open.size() - 1; i >= 0; i--) {
-            PageChunk chunk = open.get(i);
+            PagePoolChunk chunk = open.get(i);
             int discardedBefore = chunk.discardedPages();
             long page = chunk.take(pages);
             if (page != 0) {
@@ -67,7 +67,7 @@ public final class PagePool implements AutoCloseable {
 
     /** Frees pages from {@link #allocate}. */
     public synchronized void free(long page, int pages) {
-        PageChunk chunk = chunks.of(page);
+        PagePoolChunk chunk = chunks.of(page);
         if (chunk.isFull()) {
             open.add(chunk);
         }
@@ -86,15 +86,15 @@ public final class PagePool implements AutoCloseable {
      * instead of 64 and splits no huge page.
      */
     public synchronized boolean trim() {
-        if (surplus() <= PageChunk.PAGES) {
+        if (surplus() <= PagePoolChunk.PAGES) {
             return false;
         }
-        for (PageChunk chunk : open) {
+        for (PagePoolChunk chunk : open) {
             int discarded = chunk.discardFree(PAGES_PER_TRIM);
             if (discarded > 0) {
                 discardedPages += discarded;
                 publish();
-                return surplus() > PageChunk.PAGES;
+                return surplus() > PagePoolChunk.PAGES;
             }
         }
         return false;
@@ -111,31 +111,31 @@ public final class PagePool implements AutoCloseable {
     }
 
     private void map() {
-        long base = NativeMemory.map(PageChunk.BYTES, PageChunk.BYTES);
+        long base = MmapSyscalls.map(PagePoolChunk.BYTES, PagePoolChunk.BYTES);
         if (chunks.size() >= CHUNKS_WITH_ORDINARY_PAGES) {
-            NativeMemory.preferHugePages(base, PageChunk.BYTES);
+            MmapSyscalls.preferHugePages(base, PagePoolChunk.BYTES);
         }
-        PageChunk chunk = new PageChunk(base);
+        PagePoolChunk chunk = new PagePoolChunk(base);
         chunks.add(chunk);
         open.add(chunk);
-        freePages += PageChunk.PAGES;
+        freePages += PagePoolChunk.PAGES;
     }
 
-    private void unmap(PageChunk chunk) {
+    private void unmap(PagePoolChunk chunk) {
         chunks.remove(chunk);
         open.remove(chunk);
-        freePages -= PageChunk.PAGES;
+        freePages -= PagePoolChunk.PAGES;
         discardedPages -= chunk.discardedPages();
-        NativeMemory.unmap(chunk.base, PageChunk.BYTES);
+        MmapSyscalls.unmap(chunk.base, PagePoolChunk.BYTES);
     }
 
     /** The number of free pages in memory above the reserve. */
     private long surplus() {
-        long used = (long) chunks.size() * PageChunk.PAGES - freePages;
+        long used = (long) chunks.size() * PagePoolChunk.PAGES - freePages;
         return freePages - discardedPages - FREE_PAGES_KEPT - used / 16;
     }
 
     private void publish() {
-        reservedBytes = ((long) chunks.size() * PageChunk.PAGES - discardedPages) * PAGE_BYTES;
+        reservedBytes = ((long) chunks.size() * PagePoolChunk.PAGES - discardedPages) * PAGE_BYTES;
     }
 }

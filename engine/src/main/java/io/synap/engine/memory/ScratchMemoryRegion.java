@@ -13,7 +13,7 @@ public final class ScratchMemoryRegion implements AutoCloseable {
     /** Maps at least this many bytes. */
     public static ScratchMemoryRegion map(long bytes) {
         long whole = (bytes + PagePool.PAGE_BYTES - 1) & -PagePool.PAGE_BYTES;
-        return new ScratchMemoryRegion(NativeMemory.map(whole, PagePool.PAGE_BYTES), whole);
+        return new ScratchMemoryRegion(MmapSyscalls.map(whole, PagePool.PAGE_BYTES), whole);
     }
 
     public long address() {
@@ -27,6 +27,6 @@ public final class ScratchMemoryRegion implements AutoCloseable {
 
     @Override
     public void close() {
-        NativeMemory.unmap(address, bytes);
+        MmapSyscalls.unmap(address, bytes);
     }
 }

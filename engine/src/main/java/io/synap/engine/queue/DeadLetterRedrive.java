@@ -5,7 +5,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 
 /**
  * Publishes matching dead letters again, at a limited rate. Confined to its shard's lock. Its actions depend only on
@@ -21,7 +21,7 @@ final class DeadLetterRedrive {
     /** Counts up from 1 in each queue. */
     final int number;
 
-    /** The required reason, 0 for any, combined with {@link QueueCodec#REDRIVES_WITHOUT_TTL}. */
+    /** The required reason, 0 for any, combined with {@link QueueOperationCodec#REDRIVES_WITHOUT_TTL}. */
     private final int kind;
 
     private final byte[] error;
@@ -87,7 +87,7 @@ final class DeadLetterRedrive {
 
     /** Whether the published messages no longer expire. */
     boolean withoutTtl() {
-        return (kind & QueueCodec.REDRIVES_WITHOUT_TTL) != 0;
+        return (kind & QueueOperationCodec.REDRIVES_WITHOUT_TTL) != 0;
     }
 
     /** The maximum length of {@link #write}. */
@@ -159,7 +159,7 @@ final class DeadLetterRedrive {
 
     boolean matches(long message) {
         long died = QueueMessageBlock.lastDiedMillis(message);
-        int reason = kind & ~QueueCodec.REDRIVES_WITHOUT_TTL;
+        int reason = kind & ~QueueOperationCodec.REDRIVES_WITHOUT_TTL;
         return (reason == 0 || DeliveryHistory.reason(QueueMessageBlock.historyAt(message)) == reason)
                 && died >= diedFrom
                 && (diedBefore == 0 || died < diedBefore)

@@ -1,6 +1,6 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 
@@ -45,7 +45,7 @@ final class DeadLetterStore implements QueueMemory.Remains {
     }
 
     /** Passes dead letters to the sink, starting with this number; returns the next number, or 0 at the end. */
-    long read(long from, int most, ValueSink sink) {
+    long read(long from, int most, OperationResultSink sink) {
         long number = letters.ceiling(from);
         for (int i = 0; i < most && number >= 0; i++) {
             sink.value(letters.get(number));
@@ -55,7 +55,7 @@ final class DeadLetterStore implements QueueMemory.Remains {
     }
 
     void add(long message, long number) {
-        QueueMessageBlock.setState(message, MessageState.DEAD);
+        QueueMessageBlock.setState(message, QueueMessageState.DEAD);
         QueueMessageBlock.setFirst(message, number);
         QueueMessageBlock.setSecond(message, 0);
         restore(message);
@@ -91,7 +91,7 @@ final class DeadLetterStore implements QueueMemory.Remains {
         if (number < 0 || letters.get(number) != block) {
             return false;
         }
-        letters.moved(number, MessageBlockFactory.copied(memory, block));
+        letters.moved(number, QueueMessageBlockFactory.copied(memory, block));
         memory.messages.free(block);
         return true;
     }

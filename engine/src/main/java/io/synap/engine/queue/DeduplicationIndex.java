@@ -7,7 +7,7 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 
 /**
  * The deduplication ids that a queue remembers for a limited time, with the ids of their messages. Confined to its
@@ -172,7 +172,7 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
         }
     }
 
-    long digest(long state, DigestSample sample) {
+    long digest(long state, ShardDigestRange sample) {
         long digest = KeyHash.mix(state, purgedBelow);
         for (long number = sample.next(0, records::ceiling);
                 number >= 0;

@@ -3,7 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 
 /** Handles deliveries that were not acknowledged, and creates dead letters. Stateless. */
@@ -11,17 +11,23 @@ final class DeliveryFailureHandler {
     /**
      * The old dead letters evicted per new one, so that a lowered limit is reached gradually.
      */
-    private static final int GIVEN_UP_PER_DEATH = 2;
+    private static final int EVICTED_PER_DEAD_LETTER = 2;
 
     private DeliveryFailureHandler() {}
 
     /**
      * The lease of a message has ended. The message becomes available again, or a dead letter after its last delivery.
      *
-     * @param delay in milliseconds, 0 for at once, or one of the negative values in {@link QueueCodec}
+     * @param delay in milliseconds, 0 for at once, or one of the negative values in {@link QueueOperationCodec}
      */
     static void ended(
-            Queue queue, long message, DeliveryHistoryEvent event, long error, int errorLength, long delay, long now) {
+            Queue queue,
+            long message,
+            DeliveryHistoryEventType event,
+            long error,
+            int errorLength,
+            long delay,
+            long now) {
         DeliveryFailureKind end = endOf(delay);
         int own = QueueMessageBlock.maxDeliveries(message);
         if (end.isLast(
@@ -29,36 +35,36 @@ final class DeliveryFailureHandler {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
-        long told =
-                MessageBlockFactory.withEvent(queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
+        long told = QueueMessageBlockFactory.withEvent(
+                queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
         queue.backlog.replace(message, told);
-        if (delay == QueueCodec.BEHIND) {
-            queue.backlog.requeueAtTail(told, queue.nextId - 1, ++queue.putBehind, now);
+        if (delay == QueueOperationCodec.BEHIND) {
+            queue.backlog.requeueAtTail(told, queue.nextId - 1, ++queue.requeuedToTail, now);
             return;
         }
         long wait = delay >= 0 ? delay : waitMillis(queue, told, end, lostInARow(told, delay));
-        if (end == DeliveryFailureKind.LOST || delay == QueueCodec.RELEASE) {
+        if (end == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
             QueueMessageBlock.uncountDelivery(told);
         }
         queue.backlog.requeue(told, wait == 0 ? 0 : now + wait, now);
     }
 
     private static DeliveryFailureKind endOf(long delay) {
-        if (delay >= QueueCodec.BACKOFF || delay == QueueCodec.BEHIND) {
+        if (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.BEHIND) {
             return DeliveryFailureKind.FAILED;
         }
         return isLost(delay) ? DeliveryFailureKind.LOST : DeliveryFailureKind.RETURNED;
     }
 
-    private static DeliveryHistoryEvent eventOf(long delay, DeliveryHistoryEvent event) {
-        if (delay == QueueCodec.RELEASE) {
-            return DeliveryHistoryEvent.RELEASED;
+    private static DeliveryHistoryEventType eventOf(long delay, DeliveryHistoryEventType event) {
+        if (delay == QueueOperationCodec.RELEASE) {
+            return DeliveryHistoryEventType.RELEASED;
         }
-        return isLost(delay) ? DeliveryHistoryEvent.SUBSCRIPTION_ENDED : event;
+        return isLost(delay) ? DeliveryHistoryEventType.SUBSCRIPTION_ENDED : event;
     }
 
     private static boolean isLost(long delay) {
-        return delay == QueueCodec.LOST || delay == QueueCodec.LOST_EIGHT_TIMES;
+        return delay == QueueOperationCodec.LOST || delay == QueueOperationCodec.LOST_EIGHT_TIMES;
     }
 
     /**
@@ -66,9 +72,9 @@ final class DeliveryFailureHandler {
      * are counted instead.
      */
     private static int lostInARow(long message, long delay) {
-        int told =
-                DeliveryHistory.inARow(QueueMessageBlock.historyAt(message), DeliveryHistoryEvent.SUBSCRIPTION_ENDED);
-        return delay == QueueCodec.LOST && told == DeliveryHistory.EVENTS_MAX
+        int told = DeliveryHistory.inARow(
+                QueueMessageBlock.historyAt(message), DeliveryHistoryEventType.SUBSCRIPTION_ENDED);
+        return delay == QueueOperationCodec.LOST && told == DeliveryHistory.EVENTS_MAX
                 ? QueueMessageBlock.deliveriesTotal(message)
                 : told;
     }
@@ -85,7 +91,7 @@ final class DeliveryFailureHandler {
     /** The time to live of a message has ended. */
     static void expire(Queue queue, long message, long now) {
         queue.count(QueueCounter.EXPIRED, 1);
-        deadLetter(queue, message, DeathReason.EXPIRED, DeliveryHistoryEvent.EXPIRED, 0, 0, now);
+        deadLetter(queue, message, DeathReason.EXPIRED, DeliveryHistoryEventType.EXPIRED, 0, 0, now);
     }
 
     /** Makes a message a dead letter; if it was LEASED, the lease ends. */
@@ -93,7 +99,7 @@ final class DeliveryFailureHandler {
             Queue queue,
             long message,
             DeathReason reason,
-            DeliveryHistoryEvent event,
+            DeliveryHistoryEventType event,
             long error,
             int errorLength,
             long now) {
@@ -108,11 +114,11 @@ final class DeliveryFailureHandler {
             queue.onMessageRemoved(message);
             return;
         }
-        long letter =
-                MessageBlockFactory.withEvent(queue.memory, message, event, error, errorLength, reason.code(), now);
+        long letter = QueueMessageBlockFactory.withEvent(
+                queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.messages.free(message);
         queue.letters.add(letter, queue.nextLetter++);
-        for (int i = 0; i < GIVEN_UP_PER_DEATH && queue.letters.size() > most; i++) {
+        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.letters.size() > most; i++) {
             dropOldestDeadLetter(queue);
         }
     }
@@ -129,11 +135,12 @@ final class DeliveryFailureHandler {
      * Publishes a dead letter again.
      *
      * @param job 0 if it was requested by message id
-     * @param withoutTtl see {@link QueueCodec#WITHOUT_TTL}
+     * @param withoutTtl see {@link QueueOperationCodec#WITHOUT_TTL}
      */
     static void publishAgain(Queue queue, long letter, int job, boolean withoutTtl, long now) {
         queue.letters.remove(letter);
-        long message = MessageBlockFactory.withEvent(queue.memory, letter, DeliveryHistoryEvent.REDRIVEN, 0, 0, 0, now);
+        long message = QueueMessageBlockFactory.withEvent(
+                queue.memory, letter, DeliveryHistoryEventType.REDRIVEN, 0, 0, 0, now);
         queue.memory.messages.free(letter);
         DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), job);
         QueueMessageBlock.forgetDeliveries(message);

@@ -14,7 +14,7 @@ import io.synap.protocol.memory.RawMemory;
  *  8  i64  time of the first death, milliseconds since 1970
  * 16  i64  time of the last death
  * 24  i32  the redrive job that published it last, 0 for none
- * 28  the last eight events: i64 time, i32 delivery number, u8 {@link DeliveryHistoryEvent#code}
+ * 28  the last eight events: i64 time, i32 delivery number, u8 {@link DeliveryHistoryEventType#code}
  *     the last error
  * </pre>
  */
@@ -71,14 +71,14 @@ final class DeliveryHistory {
         for (int i = 0; i < events(history); i++) {
             long event = history + HEADER_BYTES + (long) i * EVENT_BYTES;
             visitor.event(
-                    DeliveryHistoryEvent.ofCode(RawMemory.getUnsignedByte(event + 12)),
+                    DeliveryHistoryEventType.ofCode(RawMemory.getUnsignedByte(event + 12)),
                     RawMemory.getLong(event),
                     RawMemory.getInt(event + 8));
         }
     }
 
     /** The number of consecutive events of this kind at the end. */
-    static int inARow(long history, DeliveryHistoryEvent event) {
+    static int inARow(long history, DeliveryHistoryEventType event) {
         int count = 0;
         long last = history + HEADER_BYTES + (long) (events(history) - 1) * EVENT_BYTES;
         while (count < events(history)
@@ -94,7 +94,7 @@ final class DeliveryHistory {
     }
 
     /** Adds an event; if there are eight already, the oldest is removed. The section must have capacity for it. */
-    static void add(long history, DeliveryHistoryEvent event, long now, int deliveryNumber) {
+    static void add(long history, DeliveryHistoryEventType event, long now, int deliveryNumber) {
         int events = events(history);
         long first = history + HEADER_BYTES;
         if (events == EVENTS_MAX) {

@@ -1,6 +1,6 @@
 package io.synap.engine.queue;
 
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.index.NameTableEntry;
@@ -17,7 +17,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     private static final int LIFE_MAX = 2047;
 
     private final byte[] name;
-    private final MessageImageCodec items;
+    private final QueueMessageImageCodec items;
     final QueueMemory memory;
     final QueueConsumerTable consumers;
     final DeduplicationIndex dedup;
@@ -40,7 +40,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     long deliveryCounter;
 
     /** The total number of messages requeued behind others. */
-    long putBehind;
+    long requeuedToTail;
 
     final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
 
@@ -54,7 +54,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         this.memory = memory;
         this.name = name;
         this.number = number;
-        items = new MessageImageCodec(name, memory);
+        items = new QueueMessageImageCodec(name, memory);
         consumers = new QueueConsumerTable(memory.hashSeed);
         dedup = new DeduplicationIndex(memory, name);
         backlog = new QueueBacklog(memory, items);
@@ -86,7 +86,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /** The id epoch: 0 if ids were never skipped, else 1 to 2047, then from 1 again. */
-    int life() {
+    int idEpoch() {
         long times = deliveryCounter >>> LIFE_SHIFT;
         return times == 0 ? 0 : (int) ((times - 1) % LIFE_MAX) + 1;
     }
@@ -104,8 +104,8 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /** The number of messages in a state. */
-    public long count(MessageState state) {
-        return state == MessageState.DEAD ? letters.size() : backlog.count(state);
+    public long count(QueueMessageState state) {
+        return state == QueueMessageState.DEAD ? letters.size() : backlog.count(state);
     }
 
     /** The number of messages, dead letters not counted. */
@@ -166,12 +166,12 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * @param cursor the position to continue from: 0, or the result of the last call
      * @return the position for the next call; 0 at the end
      */
-    public long deadLetters(long cursor, int countMax, ValueSink sink) {
+    public long deadLetters(long cursor, int countMax, OperationResultSink sink) {
         return letters.read(cursor, countMax, sink);
     }
 
     /** As {@link #deadLetters}, for the messages in all other states, in the order of their ids. */
-    public long messages(long cursor, int countMax, ValueSink sink) {
+    public long messages(long cursor, int countMax, OperationResultSink sink) {
         long id = backlog.ceiling(cursor);
         for (int i = 0; i < countMax && id >= 0; i++) {
             sink.value(backlog.get(id));
@@ -227,7 +227,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
             memory.retire(letters);
             letters = new DeadLetterStore(memory, items);
         }
-        long leased = backlog.count(MessageState.LEASED);
+        long leased = backlog.count(QueueMessageState.LEASED);
         if (scope == Scope.ALL) {
             consumers.clear();
             replaceBacklog(new QueueBacklog(memory, items));
@@ -294,7 +294,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         for (long id = backlog.ceiling(0); id >= 0; id = backlog.ceiling(id + 1)) {
             long message = backlog.get(id);
             check(message);
-            if (QueueMessageBlock.state(message) == MessageState.LEASED) {
+            if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
                 consumers.take(consumers.ofNumber(QueueMessageBlock.second(message)));
             }
         }

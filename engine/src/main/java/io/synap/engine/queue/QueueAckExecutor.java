@@ -4,7 +4,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ final class QueueAckExecutor {
             long message = readReceipt(queue);
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
-                DeliveryFailureHandler.ended(queue, message, DeliveryHistoryEvent.NACKED, text, length, delay, now);
+                DeliveryFailureHandler.ended(queue, message, DeliveryHistoryEventType.NACKED, text, length, delay, now);
             }
             report(outcome);
         }
@@ -60,7 +60,7 @@ final class QueueAckExecutor {
             if (message != 0) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
                 DeliveryFailureHandler.deadLetter(
-                        queue, message, DeathReason.REJECTED, DeliveryHistoryEvent.REJECTED, text, length, now);
+                        queue, message, DeathReason.REJECTED, DeliveryHistoryEventType.REJECTED, text, length, now);
             }
             report(outcome);
         }
@@ -85,7 +85,7 @@ final class QueueAckExecutor {
         begin(operation);
         while (body.hasMore()) {
             long named = body.getLong();
-            id = named & ~QueueCodec.WITHOUT_TTL;
+            id = named & ~QueueOperationCodec.WITHOUT_TTL;
             long letter = queue.letters.find(id);
             error = letter == 0 ? ErrorCode.MESSAGE_NOT_FOUND : queue.isFull() ? ErrorCode.QUEUE_FULL : null;
             if (error == null) {
@@ -106,7 +106,7 @@ final class QueueAckExecutor {
             error = message == 0 ? ErrorCode.MESSAGE_NOT_FOUND : null;
             if (message != 0) {
                 remove(queue, message, now);
-                if ((flags & QueueCodec.FORGETS_DEDUP) != 0) {
+                if ((flags & QueueOperationCodec.FORGETS_DEDUP) != 0) {
                     queue.dedup.forget(id);
                 }
             }
@@ -117,11 +117,11 @@ final class QueueAckExecutor {
     }
 
     private static void remove(Queue queue, long message, long now) {
-        MessageState state = QueueMessageBlock.state(message);
-        if (state == MessageState.DEAD) {
+        QueueMessageState state = QueueMessageBlock.state(message);
+        if (state == QueueMessageState.DEAD) {
             queue.letters.remove(message);
         } else {
-            if (state == MessageState.LEASED) {
+            if (state == QueueMessageState.LEASED) {
                 queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
             }
             queue.backlog.remove(message, now);
@@ -146,7 +146,7 @@ final class QueueAckExecutor {
             error = ErrorCode.MESSAGE_NOT_FOUND;
             return 0;
         }
-        boolean held = QueueMessageBlock.state(message) == MessageState.LEASED
+        boolean held = QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && (delivery == 0 || delivery == QueueMessageBlock.deliveryNumber(message));
         error = held ? null : ErrorCode.LEASE_LOST;
         return held ? message : 0;

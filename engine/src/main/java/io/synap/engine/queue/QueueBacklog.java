@@ -28,7 +28,7 @@ final class QueueBacklog implements QueueMemory.Remains {
     private final OrderedIndex heldBack;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
-    private final long[] counts = new long[MessageState.COUNT];
+    private final long[] counts = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
     /** Whether a message has become READY since the last call that asked for this. */
@@ -49,7 +49,7 @@ final class QueueBacklog implements QueueMemory.Remains {
         return messages.size();
     }
 
-    long count(MessageState state) {
+    long count(QueueMessageState state) {
         return counts[state.code()];
     }
 
@@ -136,19 +136,19 @@ final class QueueBacklog implements QueueMemory.Remains {
         if (head == 0 || (id < head && makesWait(messages.get(head)))) {
             place(message, notBefore, now);
         } else {
-            park(message, MessageState.WAITING, notBefore);
+            park(message, QueueMessageState.WAITING, notBefore);
         }
     }
 
     /** Makes an active message wait for an older one; false if it is LEASED or already waiting. */
     private boolean makesWait(long head) {
-        MessageState state = QueueMessageBlock.state(head);
-        if (state == MessageState.LEASED || state == MessageState.WAITING) {
+        QueueMessageState state = QueueMessageBlock.state(head);
+        if (state == QueueMessageState.LEASED || state == QueueMessageState.WAITING) {
             return false;
         }
-        long notBefore = state == MessageState.DELAYED ? QueueMessageBlock.first(head) : 0;
+        long notBefore = state == QueueMessageState.DELAYED ? QueueMessageBlock.first(head) : 0;
         leave(head);
-        park(head, MessageState.WAITING, notBefore);
+        park(head, QueueMessageState.WAITING, notBefore);
         return true;
     }
 
@@ -161,10 +161,10 @@ final class QueueBacklog implements QueueMemory.Remains {
     }
 
     private void enterLease(long message, long deadline) {
-        QueueMessageBlock.setState(message, MessageState.LEASED);
+        QueueMessageBlock.setState(message, QueueMessageState.LEASED);
         QueueMessageBlock.setFirst(message, deadline);
         account.insert(leases, deadline, QueueMessageBlock.id(message), 0);
-        counts[MessageState.LEASED.code()]++;
+        counts[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
     }
 
@@ -181,7 +181,7 @@ final class QueueBacklog implements QueueMemory.Remains {
             long chain = QueueMessageBlock.chain(message);
             if (headOf(chain) != QueueMessageBlock.id(message)) {
                 // An older message was redriven meanwhile and is next.
-                park(message, MessageState.WAITING, notBefore);
+                park(message, QueueMessageState.WAITING, notBefore);
                 promote(chain, now);
                 return;
             }
@@ -196,7 +196,7 @@ final class QueueBacklog implements QueueMemory.Remains {
      */
     void requeueAtTail(long message, long id, long number, long now) {
         requeue(message, 0, now);
-        if (QueueMessageBlock.state(message) == MessageState.READY) {
+        if (QueueMessageBlock.state(message) == QueueMessageState.READY) {
             ready.putBehind(message, id, number);
         }
     }
@@ -209,7 +209,7 @@ final class QueueBacklog implements QueueMemory.Remains {
 
     /** Removes a message; its block is not freed. */
     void remove(long message, long now) {
-        boolean active = QueueMessageBlock.state(message) != MessageState.WAITING;
+        boolean active = QueueMessageBlock.state(message) != QueueMessageState.WAITING;
         long id = QueueMessageBlock.id(message);
         leave(message);
         account.remove(messages, id);
@@ -243,9 +243,9 @@ final class QueueBacklog implements QueueMemory.Remains {
         if (messages.get(id) != block) {
             return false;
         }
-        long moved = MessageBlockFactory.copied(memory, block);
+        long moved = QueueMessageBlockFactory.copied(memory, block);
         messages.moved(id, moved);
-        if (QueueMessageBlock.state(moved) == MessageState.READY) {
+        if (QueueMessageBlock.state(moved) == QueueMessageState.READY) {
             ready.moved(moved);
         }
         memory.messages.free(block);
@@ -259,9 +259,9 @@ final class QueueBacklog implements QueueMemory.Remains {
         while (other.leases.seek(deadline, id, found)) {
             deadline = found.major;
             id = found.minor + 1;
-            long copy = MessageBlockFactory.copied(memory, other.messages.get(found.minor));
+            long copy = QueueMessageBlockFactory.copied(memory, other.messages.get(found.minor));
             if (QueueMessageBlock.isLarge(copy)) {
-                MessageBlockFactory.ownPayload(memory, copy);
+                QueueMessageBlockFactory.ownPayload(memory, copy);
             }
             keep(copy);
             if (QueueMessageBlock.has(copy, QueueMessageBlock.HAS_KEY)) {
@@ -286,8 +286,8 @@ final class QueueBacklog implements QueueMemory.Remains {
             if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
                 account.insert(chains, QueueMessageBlock.chain(message), id, 0);
             }
-            MessageState state = QueueMessageBlock.state(message);
-            if (state == MessageState.LEASED) {
+            QueueMessageState state = QueueMessageBlock.state(message);
+            if (state == QueueMessageState.LEASED) {
                 enterLease(message, QueueMessageBlock.first(message));
             } else {
                 park(message, state, QueueMessageBlock.first(message));
@@ -331,17 +331,17 @@ final class QueueBacklog implements QueueMemory.Remains {
 
     private void place(long message, long notBefore, long now) {
         if (notBefore > now) {
-            park(message, MessageState.DELAYED, notBefore);
+            park(message, QueueMessageState.DELAYED, notBefore);
         } else {
-            park(message, MessageState.READY, 0);
+            park(message, QueueMessageState.READY, 0);
         }
     }
 
     /** Sets the state of a message that has none. */
-    private void park(long message, MessageState state, long notBefore) {
+    private void park(long message, QueueMessageState state, long notBefore) {
         QueueMessageBlock.setState(message, state);
         counts[state.code()]++;
-        if (state == MessageState.READY) {
+        if (state == QueueMessageState.READY) {
             ready.add(message);
             becameReady = true;
         } else {
@@ -359,14 +359,14 @@ final class QueueBacklog implements QueueMemory.Remains {
     private void leave(long message) {
         long id = QueueMessageBlock.id(message);
         messages.beforeChange(id);
-        MessageState state = QueueMessageBlock.state(message);
+        QueueMessageState state = QueueMessageBlock.state(message);
         counts[state.code()]--;
-        if (state == MessageState.LEASED) {
+        if (state == QueueMessageState.LEASED) {
             account.remove(leases, QueueMessageBlock.first(message), id);
             leasedBytes -= QueueMessageBlock.bytes(message);
             return;
         }
-        if (state == MessageState.READY) {
+        if (state == QueueMessageState.READY) {
             ready.remove(message);
         } else {
             account.remove(heldBack, id, 0);
@@ -384,7 +384,7 @@ final class QueueBacklog implements QueueMemory.Remains {
             return;
         }
         long message = messages.get(head);
-        if (QueueMessageBlock.state(message) == MessageState.WAITING) {
+        if (QueueMessageBlock.state(message) == QueueMessageState.WAITING) {
             long notBefore = QueueMessageBlock.first(message);
             leave(message);
             place(message, notBefore, now);

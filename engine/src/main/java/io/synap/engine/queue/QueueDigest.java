@@ -3,20 +3,20 @@ package io.synap.engine.queue;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 
 /** Calculates digests of queues, which include only the state. Stateless. */
 final class QueueDigest {
     private QueueDigest() {}
 
-    static long of(Queue queue, long state, DigestSample sample) {
+    static long of(Queue queue, long state, ShardDigestRange sample) {
         long digest = KeyHash.mix(state, queue.name());
         digest = KeyHash.mix(digest, queue.number);
         digest = KeyHash.mix(digest, queue.nextId);
         digest = KeyHash.mix(digest, queue.nextLetter);
         digest = KeyHash.mix(digest, queue.nextDedup);
         digest = KeyHash.mix(digest, queue.deliveryCounter);
-        digest = KeyHash.mix(digest, queue.putBehind);
+        digest = KeyHash.mix(digest, queue.requeuedToTail);
         for (long setting : queue.settings) {
             digest = KeyHash.mix(digest, setting);
         }
@@ -35,18 +35,18 @@ final class QueueDigest {
         return queue.dedup.digest(digest, sample);
     }
 
-    private static long ofMessage(Queue queue, long message, long state, DigestSample sample) {
+    private static long ofMessage(Queue queue, long message, long state, ShardDigestRange sample) {
         long digest = KeyHash.mix(state, RawMemory.getLong(message));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 8));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 16));
         digest = KeyHash.mix(digest, RawMemory.getInt(message + 24) & ~(QueueMessageBlock.RETURNED << 24));
-        if (QueueMessageBlock.state(message) != MessageState.READY) {
+        if (QueueMessageBlock.state(message) != QueueMessageState.READY) {
             digest = KeyHash.mix(digest, QueueMessageBlock.first(message));
         } else if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
             digest = KeyHash.mix(
                     KeyHash.mix(digest, QueueMessageBlock.first(message)), QueueMessageBlock.second(message));
         }
-        if (QueueMessageBlock.state(message) == MessageState.LEASED) {
+        if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
             digest = KeyHash.mix(digest, queue.consumerOf(message));
         }
         long sections = message + QueueMessageBlock.HEADER_BYTES;

@@ -49,7 +49,7 @@ final class QueueImageCodec {
             }
         }
         body.putLong(queue.dedup.purgedBelow());
-        body.putLong(queue.putBehind);
+        body.putLong(queue.requeuedToTail);
         target.end(body);
     }
 
@@ -73,7 +73,7 @@ final class QueueImageCodec {
         if (queue.hasFates) {
             queue.dedup.purged(body.getLong());
         }
-        queue.putBehind = body.hasMore() ? body.getLong() : 0;
+        queue.requeuedToTail = body.hasMore() ? body.getLong() : 0;
     }
 
     private static void putAll(ShardImageItemWriter body, long[] values) {

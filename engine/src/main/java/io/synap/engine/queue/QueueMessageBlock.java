@@ -44,7 +44,7 @@ public final class QueueMessageBlock {
     @FunctionalInterface
     public interface HistoryVisitor {
         /** The time in milliseconds since 1970 and the number of the delivery; 0 if it was before the first one. */
-        void event(DeliveryHistoryEvent event, long atMillis, int deliveryNumber);
+        void event(DeliveryHistoryEventType event, long atMillis, int deliveryNumber);
     }
 
     /** Longer payloads are stored in pieces. */
@@ -76,8 +76,8 @@ public final class QueueMessageBlock {
         return RawMemory.getLong(message) & ID_MAX;
     }
 
-    public static MessageState state(long message) {
-        return MessageState.ofCode(RawMemory.getByte(message + 26) & 0xf);
+    public static QueueMessageState state(long message) {
+        return QueueMessageState.ofCode(RawMemory.getByte(message + 26) & 0xf);
     }
 
     /** From 0 to 9; 9 is delivered first. */
@@ -120,7 +120,7 @@ public final class QueueMessageBlock {
 
     /** When its lease ends, in milliseconds since 1970; 0 unless it is LEASED. */
     public static long leaseDeadline(long message) {
-        return state(message) == MessageState.LEASED ? first(message) : 0;
+        return state(message) == QueueMessageState.LEASED ? first(message) : 0;
     }
 
     /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */
@@ -234,7 +234,7 @@ public final class QueueMessageBlock {
         RawMemory.putByte(message + 27, (byte) (on ? flags | flag : flags & ~flag));
     }
 
-    static void setState(long message, MessageState state) {
+    static void setState(long message, QueueMessageState state) {
         RawMemory.putByte(message + 26, (byte) (state.code() | priority(message) << 4));
     }
 
@@ -255,7 +255,7 @@ public final class QueueMessageBlock {
     }
 
     /**
-     * Counts a delivery in the lower 20 bits of its number. The upper bits are the queue's {@link Queue#life}, so a
+     * Counts a delivery in the lower 20 bits of its number. The upper bits are the queue's {@link Queue#idEpoch}, so a
      * delivery that was lost in a crash has a different number.
      */
     static void countDelivery(long message, int life) {
@@ -338,6 +338,6 @@ public final class QueueMessageBlock {
 
     /** Combines priority and flags for {@link #putHeader}. */
     static int kind(int priority, int flags) {
-        return (MessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
+        return (QueueMessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
     }
 }

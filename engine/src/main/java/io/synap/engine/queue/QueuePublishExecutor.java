@@ -19,7 +19,7 @@ final class QueuePublishExecutor {
     private static final int INDEXES_BYTES_MAX = 4 * QueueMemory.INDEX_ITEM_BYTES;
 
     private final OperationBodyReader body = new OperationBodyReader();
-    private final NewMessage newMessage = new NewMessage();
+    private final IncomingQueueMessage newMessage = new IncomingQueueMessage();
 
     /** Publishes all messages of a PUBLISH, or none. */
     void publish(Queue queue, long operation, long now, OperationOutcome outcome) {
@@ -90,7 +90,7 @@ final class QueuePublishExecutor {
                 return;
             }
             DeliveryFailureHandler.deadLetter(
-                    queue, oldest, DeathReason.MAX_LENGTH, DeliveryHistoryEvent.DROPPED, 0, 0, now);
+                    queue, oldest, DeathReason.MAX_LENGTH, DeliveryHistoryEventType.DROPPED, 0, 0, now);
         }
     }
 
@@ -106,7 +106,7 @@ final class QueuePublishExecutor {
         if (newMessage.dedupIdLength > 0 && window > 0) {
             queue.dedup.add(queue.nextDedup++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
-        long message = MessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
+        long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
         queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);
         queue.count(QueueCounter.PUBLISHED, 1);
         return id;
@@ -140,7 +140,7 @@ final class QueuePublishExecutor {
             return ErrorCode.MESSAGE_TOO_LARGE;
         }
         boolean drops = queue.setting(QueueSetting.OVERFLOW) != 0;
-        long depth = drops ? queue.count(MessageState.LEASED) : queue.depth();
+        long depth = drops ? queue.count(QueueMessageState.LEASED) : queue.depth();
         long held = !drops ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
         return exceeds(depth + count, depthMax) || exceeds(held + bytes, bytesMax) ? ErrorCode.QUEUE_FULL : null;
     }

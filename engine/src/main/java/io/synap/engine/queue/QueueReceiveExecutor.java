@@ -1,7 +1,7 @@
 package io.synap.engine.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueSetting;
@@ -22,7 +22,8 @@ final class QueueReceiveExecutor {
      *
      * @param queues the number of queues in the shard
      */
-    void receive(Queue queue, int queues, long operation, long now, OperationOutcome outcome, ValueSink sink) {
+    void receive(
+            Queue queue, int queues, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         body.of(operation);
         boolean noAck = body.getByte() != 0;
         int most = body.getInt();
@@ -55,7 +56,12 @@ final class QueueReceiveExecutor {
     }
 
     private int lease(
-            Queue queue, QueueConsumerTable.Consumer consumer, int most, long leaseMillis, long now, ValueSink sink) {
+            Queue queue,
+            QueueConsumerTable.Consumer consumer,
+            int most,
+            long leaseMillis,
+            long now,
+            OperationResultSink sink) {
         long prefetch = queue.setting(QueueSetting.PREFETCH);
         long room = prefetch == 0 ? most : Math.min(most, prefetch - consumer.inFlight());
         int returned = 0;
@@ -64,7 +70,7 @@ final class QueueReceiveExecutor {
             if (message == 0) {
                 break;
             }
-            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.life());
+            queue.backlog.lease(message, now + leaseMillis, consumer.number, queue.idEpoch());
             queue.consumers.take(consumer);
             sink.value(message);
             returned++;
@@ -74,7 +80,7 @@ final class QueueReceiveExecutor {
     }
 
     /** Delivers messages and removes them at once. */
-    private int consume(Queue queue, int most, long now, ValueSink sink) {
+    private int consume(Queue queue, int most, long now, OperationResultSink sink) {
         int returned = 0;
         while (returned < most) {
             long message = next(queue, now);
@@ -82,7 +88,7 @@ final class QueueReceiveExecutor {
                 break;
             }
             queue.backlog.remove(message, now);
-            QueueMessageBlock.countDelivery(message, queue.life());
+            QueueMessageBlock.countDelivery(message, queue.idEpoch());
             sink.value(message);
             queue.onMessageRemoved(message);
             returned++;

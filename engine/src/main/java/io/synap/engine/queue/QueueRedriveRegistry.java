@@ -3,7 +3,7 @@ package io.synap.engine.queue;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,13 +28,13 @@ final class QueueRedriveRegistry {
     @Nullable
     DeadLetterRedrive begin(long end, long now, OperationBodyReader body) {
         int first = body.getByte();
-        boolean beside = (first & QueueCodec.REDRIVES_BESIDE) != 0;
+        boolean beside = (first & QueueOperationCodec.REDRIVES_BESIDE) != 0;
         if (beside && all.stream().filter(DeadLetterRedrive::isUnderWay).count() == ACTIVE_MAX) {
             return null;
         }
         all.removeIf(each -> !beside || !each.isUnderWay());
         DeadLetterRedrive redrive =
-                DeadLetterRedrive.begin(++started, first & ~QueueCodec.REDRIVES_BESIDE, end, now, body);
+                DeadLetterRedrive.begin(++started, first & ~QueueOperationCodec.REDRIVES_BESIDE, end, now, body);
         all.add(redrive);
         return redrive;
     }

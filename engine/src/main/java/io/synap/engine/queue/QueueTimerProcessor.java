@@ -1,6 +1,6 @@
 package io.synap.engine.queue;
 
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 
 /** Processes the due timers of a queue. Stateless. */
 final class QueueTimerProcessor {
@@ -48,7 +48,8 @@ final class QueueTimerProcessor {
     private static void expireLease(Queue queue, long message, long now) {
         queue.count(QueueCounter.LEASES_EXPIRED, 1);
         queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
-        DeliveryFailureHandler.ended(queue, message, DeliveryHistoryEvent.LEASE_EXPIRED, 0, 0, QueueCodec.BACKOFF, now);
+        DeliveryFailureHandler.ended(
+                queue, message, DeliveryHistoryEventType.LEASE_EXPIRED, 0, 0, QueueOperationCodec.BACKOFF, now);
     }
 
     private static void endTimer(Queue queue, long message, long now) {

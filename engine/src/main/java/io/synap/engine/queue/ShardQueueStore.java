@@ -2,21 +2,21 @@ package io.synap.engine.queue;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.OrderedIndex;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ public final class ShardQueueStore implements DataTypeStore {
     private final QueueMemory memory;
     private final Readiness readiness;
     private final NameTable<Queue> queues;
-    private final QueueTombstones removed;
+    private final DeletedQueueTombstones removed;
     /** By number; the numbers of deleted queues are reused. */
     private final List<@Nullable Queue> byNumber = new ArrayList<>();
     /** (deadline, number) of the queues where something will be due. */
@@ -53,7 +53,7 @@ public final class ShardQueueStore implements DataTypeStore {
         memory = new QueueMemory(parts);
         readiness = parts.readiness();
         queues = new NameTable<>(parts.hashSeed());
-        removed = new QueueTombstones(memory.units);
+        removed = new DeletedQueueTombstones(memory.units);
         schedule = new OrderedIndex(memory.nodes);
     }
 
@@ -84,15 +84,15 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     /** Keeps a large payload readable after the lock is released. */
-    public LargeValue retainLarge(long message) {
+    public LargeValueHandle retainLarge(long message) {
         if (!QueueMessageBlock.isLarge(message)) {
             throw new IllegalArgumentException("the message's payload is not large");
         }
-        return new LargeValue(memory.largePayloads, QueueMessageBlock.pieces(message));
+        return new LargeValueHandle(memory.largePayloads, QueueMessageBlock.pieces(message));
     }
 
     @Override
-    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         byte type = EncodedOperation.type(operation);
         long name = EncodedOperation.key(operation);
         int nameLength = EncodedOperation.keyLength(operation);
@@ -156,7 +156,7 @@ public final class ShardQueueStore implements DataTypeStore {
             byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
             queue = add(name, number);
             long nextId = removed.takeNextId(name);
-            queue.nextId = (code & QueueCodec.CONTINUES_IDS) != 0 ? nextId : 1;
+            queue.nextId = (code & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
             outcome.applied(0);
             outcome.number(1);
         } else {
@@ -203,7 +203,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     private void delete(Queue queue, long sequence, OperationOutcome outcome) {
         outcome.applied(0);
-        outcome.number(queue.depth() + queue.count(MessageState.DEAD));
+        outcome.number(queue.depth() + queue.count(QueueMessageState.DEAD));
         queue.close();
         removed.add(queue, sequence);
         if (queue.scheduled != Long.MAX_VALUE) {
@@ -219,7 +219,7 @@ public final class ShardQueueStore implements DataTypeStore {
 
     private void purge(Queue queue, long operation, long now, OperationOutcome outcome) {
         int flags = body.of(operation).getByte();
-        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueCodec.FORGETS_DEDUP) != 0, now);
+        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueOperationCodec.FORGETS_DEDUP) != 0, now);
         if (purged > 0) {
             outcome.applied(0);
         }
@@ -310,7 +310,8 @@ public final class ShardQueueStore implements DataTypeStore {
 
     @Override
     public void restore(long item, int length) {
-        if (EncodedOperation.type(item) == OperationType.QUEUE_IMAGE && QueueTombstones.isRemoved(body.of(item))) {
+        if (EncodedOperation.type(item) == OperationType.QUEUE_IMAGE
+                && DeletedQueueTombstones.isRemoved(body.of(item))) {
             removed.restore(RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item)), body);
             return;
         }
@@ -330,8 +331,8 @@ public final class ShardQueueStore implements DataTypeStore {
                         "a queue has no valid number");
             }
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
-                long message = MessageImageCodec.restore(memory, item);
-                if (QueueMessageBlock.state(message) == MessageState.DEAD) {
+                long message = QueueMessageImageCodec.restore(memory, item);
+                if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
                     queue.letters.restore(message);
                 } else {
                     queue.backlog.restore(message);
@@ -388,7 +389,7 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = 0;
         for (Queue queue : queues.all()) {
             digest = QueueDigest.of(queue, digest, sample);

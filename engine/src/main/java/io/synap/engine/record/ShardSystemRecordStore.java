@@ -2,8 +2,8 @@ package io.synap.engine.record;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.SingleWriterCounter;
-import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.protocol.error.ErrorCode;
@@ -11,8 +11,8 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.RecordOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.operation.SystemRecordOperation;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,12 +55,12 @@ public final class ShardSystemRecordStore implements DataTypeStore {
 
     /** Executes an operation. The sink receives nothing. */
     @Override
-    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StoredSystemRecord present =
                 records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         long version = present == null ? 0 : present.version();
         long expected = EncodedOperation.argument(operation);
-        if (expected != RecordOperation.ANY_VERSION && expected != version) {
+        if (expected != SystemRecordOperation.ANY_VERSION && expected != version) {
             outcome.rejected(ErrorCode.VERSION_MISMATCH, version);
             return;
         }
@@ -72,7 +72,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     }
 
     private void put(long operation, @Nullable StoredSystemRecord present, long sequence, OperationOutcome outcome) {
-        if (EncodedOperation.valueLength(operation) > RecordOperation.VALUE_BYTES_MAX) {
+        if (EncodedOperation.valueLength(operation) > SystemRecordOperation.VALUE_BYTES_MAX) {
             outcome.rejected(ErrorCode.VALUE_TOO_LARGE, present == null ? 0 : present.version());
             return;
         }
@@ -157,7 +157,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = records.size();
         for (StoredSystemRecord each : records.all()) {
             digest = each.digest(digest);

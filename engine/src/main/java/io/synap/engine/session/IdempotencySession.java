@@ -5,10 +5,10 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
 import org.jspecify.annotations.Nullable;
 
 /** A shard's cached results of one session. Confined to its shard's lock. */
@@ -20,7 +20,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     final long high;
     final long low;
-    final SessionResultLog results;
+    final IdempotentResultList results;
     /** When it last executed an operation, and the sequence of that operation. */
     long lastMillis;
 
@@ -43,12 +43,12 @@ final class IdempotencySession extends CopyOnWriteUnit {
     IdempotencySession(long high, long low, SlabAllocator slab) {
         this.high = high;
         this.low = low;
-        this.results = new SessionResultLog(slab);
+        this.results = new IdempotentResultList(slab);
     }
 
     /** Reads a session from an item of an image. */
     static IdempotencySession read(byte[] id, OperationBodyReader body, SlabAllocator slab) {
-        SessionId session = SessionId.of(id);
+        IdempotencySessionId session = IdempotencySessionId.of(id);
         IdempotencySession read = new IdempotencySession(session.high(), session.low(), slab);
         read.lastMillis = body.getLong();
         read.lastSequence = body.getLong();
@@ -58,8 +58,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
         while (body.hasMore()) {
             long result = body.position();
             int length = body.getInt();
-            if (length < CachedOperationResult.HEAD_BYTES
-                    || length > CachedOperationResult.HEAD_BYTES + SessionLimits.RESULT_BYTES_MAX) {
+            if (length < IdempotentResult.HEAD_BYTES
+                    || length > IdempotentResult.HEAD_BYTES + IdempotencyLimits.RESULT_BYTES_MAX) {
                 throw new IllegalStateException("a session of an image has a result of " + length + " bytes");
             }
             body.skip(length - 4);
@@ -80,7 +80,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
     /** The cached result of an operation; 0 if there is none. */
     long find(long number, int part) {
         return results.find(
-                result -> CachedOperationResult.number(result) == number && CachedOperationResult.part(result) == part);
+                result -> IdempotentResult.number(result) == number && IdempotentResult.part(result) == part);
     }
 
     /** Prepares for an operation: removes results that the client has received, and those outside the window. */
@@ -89,19 +89,19 @@ final class IdempotencySession extends CopyOnWriteUnit {
             highest = number;
             highestPart = part;
         }
-        floor = Math.max(floor, Math.max(Math.min(answeredBelow, number) - 1, highest - SessionLimits.WINDOW));
-        while (!results.isEmpty() && CachedOperationResult.number(results.first()) <= floor) {
+        floor = Math.max(floor, Math.max(Math.min(answeredBelow, number) - 1, highest - IdempotencyLimits.WINDOW));
+        while (!results.isEmpty() && IdempotentResult.number(results.first()) <= floor) {
             results.dropFirst();
         }
     }
 
     /** Removes results of lower request numbers until this many bytes fit; false if they do not. */
     boolean evictUntilFits(int bytes, long number) {
-        while (results.bytes() + bytes > SessionLimits.SESSION_BYTES_MAX) {
-            if (results.isEmpty() || CachedOperationResult.number(results.first()) >= number) {
+        while (results.bytes() + bytes > IdempotencyLimits.SESSION_BYTES_MAX) {
+            if (results.isEmpty() || IdempotentResult.number(results.first()) >= number) {
                 return false;
             }
-            floor = Math.max(floor, CachedOperationResult.number(results.first()));
+            floor = Math.max(floor, IdempotentResult.number(results.first()));
             results.dropFirst();
         }
         return true;
@@ -116,7 +116,7 @@ final class IdempotencySession extends CopyOnWriteUnit {
         digest[0] = KeyHash.mix(KeyHash.mix(digest[0], lastMillis), lastSequence);
         digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], floor), highest), highestPart);
         var _ = results.find(result -> {
-            digest[0] = KeyHash.mix(digest[0], KeyHash.hash(result, CachedOperationResult.length(result), 0));
+            digest[0] = KeyHash.mix(digest[0], KeyHash.hash(result, IdempotentResult.length(result), 0));
             return false;
         });
         return digest[0];
@@ -124,21 +124,21 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     @Override
     protected long imageBytes() {
-        return ShardImageBuffer.itemBytes(0, SessionId.BYTES, BODY_BYTES + (long) results.bytes());
+        return ShardImageBuffer.itemBytes(0, IdempotencySessionId.BYTES, BODY_BYTES + (long) results.bytes());
     }
 
     @Override
     protected void writeTo(ShardImageBuffer target) {
-        long at = target.begin(0, OperationType.SESSION_ITEM, 0, SessionId.BYTES, 0, 0, 0);
-        RawMemory.copy(new SessionId(high, low).toArray(), 0, at, SessionId.BYTES);
-        long[] end = {at + SessionId.BYTES};
+        long at = target.begin(0, OperationType.SESSION_ITEM, 0, IdempotencySessionId.BYTES, 0, 0, 0);
+        RawMemory.copy(new IdempotencySessionId(high, low).toArray(), 0, at, IdempotencySessionId.BYTES);
+        long[] end = {at + IdempotencySessionId.BYTES};
         for (long each : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {
             RawMemory.putLong(end[0], each);
             end[0] += 8;
         }
         var _ = results.find(result -> {
-            RawMemory.copy(result, end[0], CachedOperationResult.length(result));
-            end[0] += CachedOperationResult.length(result);
+            RawMemory.copy(result, end[0], IdempotentResult.length(result));
+            end[0] += IdempotentResult.length(result);
             return false;
         });
         target.end(end[0]);

@@ -2,18 +2,18 @@ package io.synap.engine.session;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.SingleWriterCounter;
-import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.OperationBodyReader;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionPrefix;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * rejected operation has changed nothing and is not remembered, so a repeat is executed normally.
  *
  * <p>Only results that may be needed for a repeat are kept. Each request tells below which number all requests were
- * answered; {@link SessionLimits} sets further limits. If nothing is known any more of a repeated request, it is
+ * answered; {@link IdempotencyLimits} sets further limits. If nothing is known any more of a repeated request, it is
  * refused and never executed. A session ends when time is advanced past its deadline.
  */
 public final class IdempotencySessionStore implements DataTypeStore {
@@ -45,14 +45,14 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /** The bytes that one batch can add to a full session: at least the header of each result. */
-    private static final int BATCH_BYTES_MAX = 0x10000 * CachedOperationResult.HEAD_BYTES;
+    private static final int BATCH_BYTES_MAX = 0x10000 * IdempotentResult.HEAD_BYTES;
 
     private final CopyOnWriteUnitRegistry units;
     private final SlabAllocator slab;
-    private final SessionTable table;
-    private final RecordingValueSink returned = new RecordingValueSink();
-    private final CachedResultWriter writer = new CachedResultWriter();
-    private final CachedResultReader reader = new CachedResultReader();
+    private final IdempotencySessionTable table;
+    private final RecordingResultSink returned = new RecordingResultSink();
+    private final IdempotentResultWriter writer = new IdempotentResultWriter();
+    private final IdempotentResultReader reader = new IdempotentResultReader();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final SingleWriterCounter count = new SingleWriterCounter();
     private final SingleWriterCounter repeats = new SingleWriterCounter();
@@ -68,7 +68,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     public IdempotencySessionStore(Parts parts) {
         units = parts.units();
         slab = new SlabAllocator(parts.pool());
-        table = new SessionTable(parts.hashSeed());
+        table = new IdempotencySessionTable(parts.hashSeed());
     }
 
     /** The number of remembered sessions. From any thread. */
@@ -88,22 +88,22 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /** Checks an operation with IN_SESSION before it, or its batch, is executed. */
     public RequestStatus requestStatus(long operation) {
-        return requestStatus(operation, SessionLimits.SESSION_BYTES_MAX);
+        return requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX);
     }
 
     private RequestStatus requestStatus(long operation, int bytesMax) {
-        long high = SessionPrefix.high(operation);
-        long low = SessionPrefix.low(operation);
+        long high = IdempotencyHeader.high(operation);
+        long low = IdempotencyHeader.low(operation);
         IdempotencySession session = latest;
         if (session == null || !session.is(high, low)) {
             session = table.find(high, low);
         }
         current = session;
         if (session == null) {
-            return table.size() < SessionLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY;
+            return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY;
         }
-        long number = SessionPrefix.number(operation);
-        int part = SessionPrefix.part(operation);
+        long number = IdempotencyHeader.number(operation);
+        int part = IdempotencyHeader.part(operation);
         if (session.isBeyond(number, part)) {
             return RequestStatus.NEW;
         }
@@ -116,15 +116,15 @@ public final class IdempotencySessionStore implements DataTypeStore {
             // limit.
             return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.PASSED;
         }
-        return CachedOperationResult.type(found) == EncodedOperation.type(operation)
+        return IdempotentResult.type(found) == EncodedOperation.type(operation)
                 ? RequestStatus.DONE
                 : RequestStatus.ANOTHER;
     }
 
     /** Answers or refuses a repeated operation; false if the operation must be executed. It changes nothing. */
-    public boolean answers(long operation, OperationOutcome outcome, ValueSink sink) {
+    public boolean answers(long operation, OperationOutcome outcome, OperationResultSink sink) {
         // A batch that was accepted is executed completely.
-        switch (requestStatus(operation, SessionLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX)) {
+        switch (requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX)) {
             case NEW -> {
                 return false;
             }
@@ -140,17 +140,17 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     /** Wraps the sink to record what the operation returns, for {@link #remember}. */
-    public ValueSink recording(long operation, ValueSink sink) {
+    public OperationResultSink recording(long operation, OperationResultSink sink) {
         return returned.begin(EncodedOperation.type(operation), sink);
     }
 
     /** Remembers the result of an operation that was just executed, directly after {@link #answers}. */
     public void remember(long operation, long sequence, long now, OperationOutcome outcome) {
-        long number = SessionPrefix.number(operation);
-        int part = SessionPrefix.part(operation);
+        long number = IdempotencyHeader.number(operation);
+        int part = IdempotencyHeader.part(operation);
         IdempotencySession session = current;
         if (session == null) {
-            session = new IdempotencySession(SessionPrefix.high(operation), SessionPrefix.low(operation), slab);
+            session = new IdempotencySession(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation), slab);
             add(session);
         } else {
             units.beforeChange(session);
@@ -160,7 +160,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
         session.lastMillis = now;
         session.lastSequence = sequence;
         link(session);
-        session.executes(number, part, SessionPrefix.answeredBelow(operation));
+        session.executes(number, part, IdempotencyHeader.answeredBelow(operation));
         writer.collect(outcome, returned);
         if (!session.evictUntilFits(writer.length(), number)) {
             writer.forget();
@@ -205,7 +205,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     /** The only operation is REMEMBER. It returns itself, so that its reply becomes its result. */
     @Override
-    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         outcome.applied(0);
         outcome.number(EncodedOperation.argument(operation));
         sink.value(operation);
@@ -214,7 +214,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     @Override
     public long nextDeadline() {
         IdempotencySession first = earliest;
-        return first == null ? Long.MAX_VALUE : first.lastMillis + SessionLimits.IDLE_MILLIS;
+        return first == null ? Long.MAX_VALUE : first.lastMillis + IdempotencyLimits.IDLE_MILLIS;
     }
 
     @Override
@@ -240,7 +240,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     @Override
     public void restore(long item, int length) {
         byte[] id = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
-        if (id.length != SessionId.BYTES) {
+        if (id.length != IdempotencySessionId.BYTES) {
             throw new IllegalStateException("an item of sessions is wrong: an id has " + id.length + " bytes");
         }
         IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().of(item), slab);
@@ -273,7 +273,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = table.size();
         for (IdempotencySession session = earliest; session != null; session = session.later) {
             digest = sample.has(session.low) ? session.digest(digest) : digest;

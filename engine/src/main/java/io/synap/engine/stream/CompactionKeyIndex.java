@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 
 /**
  * Finds the event with a key in a compacted room. Confined to its shard's lock. It can be rebuilt from the events, so
@@ -13,8 +13,8 @@ final class CompactionKeyIndex {
 
     private final OrderedIndex offsets;
     private final long seed;
-    private final EventFieldCursor cursor = new EventFieldCursor();
-    private final EventFieldCursor otherCursor = new EventFieldCursor();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
+    private final StreamEventFieldCursor otherCursor = new StreamEventFieldCursor();
     private final OrderedIndex.Item item = new OrderedIndex.Item();
 
     CompactionKeyIndex(SlabAllocator nodes, long seed) {
@@ -28,13 +28,13 @@ final class CompactionKeyIndex {
     }
 
     /** The offset of the event with the key that the cursor is at, other than {@code own}; -1 if there is none. */
-    long find(StreamRoom room, EventFieldCursor key, long own) {
+    long find(StreamRoom room, StreamEventFieldCursor key, long own) {
         long hash = key.valueHash(seed);
         long from = 0;
         while (offsets.seek(hash, from, item) && item.major == hash) {
             long offset = item.minor;
             long other = offset == own ? 0 : room.event(offset);
-            if (other != 0 && otherCursor.of(other).seek(EventFields.KEY) && key.sameValue(otherCursor)) {
+            if (other != 0 && otherCursor.of(other).seek(StreamEventFieldFormat.KEY) && key.sameValue(otherCursor)) {
                 return offset;
             }
             from = offset + 1;
@@ -44,10 +44,10 @@ final class CompactionKeyIndex {
 
     /** The event with this key; 0 if there is none. */
     long find(StreamRoom room, long key, int length) {
-        long hash = EventFieldCursor.hash(key, length, seed);
+        long hash = StreamEventFieldCursor.hash(key, length, seed);
         for (long from = 0; offsets.seek(hash, from, item) && item.major == hash; from = item.minor + 1) {
             long event = room.event(item.minor);
-            if (event != 0 && cursor.of(event).seek(EventFields.KEY) && cursor.valueIs(key, length)) {
+            if (event != 0 && cursor.of(event).seek(StreamEventFieldFormat.KEY) && cursor.valueIs(key, length)) {
                 return event;
             }
         }
@@ -75,8 +75,8 @@ final class CompactionKeyIndex {
         return keyOf(event).valueHash(seed);
     }
 
-    private EventFieldCursor keyOf(long event) {
-        if (!cursor.of(event).seek(EventFields.KEY)) {
+    private StreamEventFieldCursor keyOf(long event) {
+        if (!cursor.of(event).seek(StreamEventFieldFormat.KEY)) {
             throw new IllegalStateException("an event without a key");
         }
         return cursor;

@@ -4,14 +4,14 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 
 /** Calculates digests of groups, which are the same on every copy. Stateless. */
 final class ConsumerGroupDigest {
     private ConsumerGroupDigest() {}
 
-    static long of(SharedConsumerGroup group, DigestSample sample) {
+    static long of(SharedConsumerGroup group, ShardDigestRange sample) {
         long digest =
                 KeyHash.mix(Arrays.hashCode(group.room.name()), Arrays.hashCode(group.name())) + group.room.database();
         SharedGroupOperation.Config config = group.config;
@@ -51,10 +51,10 @@ final class ConsumerGroupDigest {
 
     private static final class Entries implements SharedConsumerGroup.PendingVisitor {
         private final SharedConsumerGroup group;
-        private final DigestSample sample;
+        private final ShardDigestRange sample;
         private long digest;
 
-        Entries(SharedConsumerGroup group, long digest, DigestSample sample) {
+        Entries(SharedConsumerGroup group, long digest, ShardDigestRange sample) {
             this.group = group;
             this.sample = sample;
             this.digest = digest;
@@ -62,27 +62,27 @@ final class ConsumerGroupDigest {
 
         @Override
         public boolean pending(long pending) {
-            if (!sample.has(PendingEntry.offset(pending))) {
+            if (!sample.has(PendingStreamEntry.offset(pending))) {
                 return true;
             }
             GroupConsumer holder = group.holder(pending);
             for (long each : new long[] {
-                PendingEntry.offset(pending),
-                PendingEntry.idMillis(pending),
-                PendingEntry.idNumber(pending),
-                PendingEntry.deliveredAt(pending),
-                PendingEntry.firstDeliveredAt(pending),
-                PendingEntry.deadline(pending),
-                PendingEntry.deliveryNumber(pending),
-                PendingEntry.deliveries(pending),
-                PendingEntry.state(pending),
-                PendingEntry.reasonCode(pending),
-                PendingEntry.redrive(pending),
+                PendingStreamEntry.offset(pending),
+                PendingStreamEntry.idMillis(pending),
+                PendingStreamEntry.idNumber(pending),
+                PendingStreamEntry.deliveredAt(pending),
+                PendingStreamEntry.firstDeliveredAt(pending),
+                PendingStreamEntry.deadline(pending),
+                PendingStreamEntry.deliveryNumber(pending),
+                PendingStreamEntry.deliveries(pending),
+                PendingStreamEntry.state(pending),
+                PendingStreamEntry.reasonCode(pending),
+                PendingStreamEntry.redrive(pending),
                 holder == null ? 0 : holder.number
             }) {
                 digest = KeyHash.mix(digest, each);
             }
-            long failures = PendingEntry.failures(pending);
+            long failures = PendingStreamEntry.failures(pending);
             if (failures != 0) {
                 digest = KeyHash.mix(digest, KeyHash.hash(failures, DeliveryFailureHistory.bytes(failures), 0));
             }

@@ -82,17 +82,17 @@ final class ConsumerGroupImageCodec {
     /** Creates the block of a pending event. At first its slot contains the number of its consumer. */
     static long readEntry(OperationBodyReader item, int group, ConsumerGroupMemory memory) {
         long offset = item.getLong();
-        long block = memory.blocks.allocate(PendingEntry.BYTES);
-        PendingEntry.create(block, group, offset, item.getLong(), item.getLong());
-        PendingEntry.setDeliveredAt(block, item.getLong());
-        PendingEntry.setDeadline(block, item.getLong());
-        PendingEntry.setDeliveryNumber(block, item.getLong());
-        PendingEntry.setFirstDeliveredAt(block, item.getLong());
-        PendingEntry.setSlot(block, item.getInt());
-        PendingEntry.setDeliveries(block, item.getInt());
-        PendingEntry.setRedrive(block, item.getInt());
-        PendingEntry.setState(block, item.getByte());
-        PendingEntry.setReason(block, item.getByte());
+        long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
+        PendingStreamEntry.create(block, group, offset, item.getLong(), item.getLong());
+        PendingStreamEntry.setDeliveredAt(block, item.getLong());
+        PendingStreamEntry.setDeadline(block, item.getLong());
+        PendingStreamEntry.setDeliveryNumber(block, item.getLong());
+        PendingStreamEntry.setFirstDeliveredAt(block, item.getLong());
+        PendingStreamEntry.setSlot(block, item.getInt());
+        PendingStreamEntry.setDeliveries(block, item.getInt());
+        PendingStreamEntry.setRedrive(block, item.getInt());
+        PendingStreamEntry.setState(block, item.getByte());
+        PendingStreamEntry.setReason(block, item.getByte());
         long failures = item.bytes();
         int length = item.bytesLength();
         if (length > DeliveryFailureHistory.BYTES_MAX
@@ -102,7 +102,7 @@ final class ConsumerGroupImageCodec {
         if (length > 0) {
             long copy = memory.failures.allocate(length);
             RawMemory.copy(failures, copy, length);
-            PendingEntry.setFailures(block, copy);
+            PendingStreamEntry.setFailures(block, copy);
         }
         return block;
     }
@@ -125,7 +125,7 @@ final class ConsumerGroupImageCodec {
     record Entries(SharedConsumerGroup group, boolean dead) implements PagedIndex.BlockOwner {
         @Override
         public long imageBytes(long block) {
-            return ENTRY_BYTES + (long) DeliveryFailureHistory.bytes(PendingEntry.failures(block));
+            return ENTRY_BYTES + (long) DeliveryFailureHistory.bytes(PendingStreamEntry.failures(block));
         }
 
         @Override
@@ -166,19 +166,19 @@ final class ConsumerGroupImageCodec {
 
         private void write(long block, ShardImageItemWriter body) {
             GroupConsumer holder = group.holder(block);
-            long failures = PendingEntry.failures(block);
-            body.putLong(PendingEntry.offset(block))
-                    .putLong(PendingEntry.idMillis(block))
-                    .putLong(PendingEntry.idNumber(block))
-                    .putLong(PendingEntry.deliveredAt(block))
-                    .putLong(PendingEntry.deadline(block))
-                    .putLong(PendingEntry.deliveryNumber(block))
-                    .putLong(PendingEntry.firstDeliveredAt(block))
+            long failures = PendingStreamEntry.failures(block);
+            body.putLong(PendingStreamEntry.offset(block))
+                    .putLong(PendingStreamEntry.idMillis(block))
+                    .putLong(PendingStreamEntry.idNumber(block))
+                    .putLong(PendingStreamEntry.deliveredAt(block))
+                    .putLong(PendingStreamEntry.deadline(block))
+                    .putLong(PendingStreamEntry.deliveryNumber(block))
+                    .putLong(PendingStreamEntry.firstDeliveredAt(block))
                     .putInt(holder == null ? 0 : holder.number)
-                    .putInt(PendingEntry.deliveries(block))
-                    .putInt(PendingEntry.redrive(block))
-                    .putByte(PendingEntry.state(block))
-                    .putByte(PendingEntry.reasonCode(block))
+                    .putInt(PendingStreamEntry.deliveries(block))
+                    .putInt(PendingStreamEntry.redrive(block))
+                    .putByte(PendingStreamEntry.state(block))
+                    .putByte(PendingStreamEntry.reasonCode(block))
                     .putBytes(failures, DeliveryFailureHistory.bytes(failures));
         }
     }

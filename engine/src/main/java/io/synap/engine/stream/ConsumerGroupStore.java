@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
@@ -15,7 +15,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -49,14 +49,14 @@ final class ConsumerGroupStore {
     private volatile int count;
     private int lastNumber;
     /** Only while an image is restored: blocks by the number of their group. */
-    private final Map<Integer, ConsumerGroupRestore> restored = new HashMap<>();
+    private final Map<Integer, PartlyRestoredGroup> restored = new HashMap<>();
 
     private final OperationBodyReader body = new OperationBodyReader();
-    private final ConsumerGroupAdmin admin;
+    private final GroupAdminExecutor admin;
     private final GroupReadExecutor reads;
     private final GroupClaimExecutor claims;
     private final GroupAckExecutor settlement;
-    private final GroupDeadLetters deadLetters;
+    private final GroupDeadLetterExecutor deadLetters;
 
     /**
      * @param usage receives the change of the logical size
@@ -68,10 +68,10 @@ final class ConsumerGroupStore {
         this.memory = new ConsumerGroupMemory(parts.pool(), usage);
         this.schedule = new OrderedIndex(memory.indexes);
         this.settlement = new GroupAckExecutor(rooms, body);
-        this.admin = new ConsumerGroupAdmin(this, rooms, body);
+        this.admin = new GroupAdminExecutor(this, rooms, body);
         this.reads = new GroupReadExecutor(this, settlement, body);
         this.claims = new GroupClaimExecutor(this, settlement, body);
-        this.deadLetters = new GroupDeadLetters(rooms, body);
+        this.deadLetters = new GroupDeadLetterExecutor(rooms, body);
     }
 
     /** The number of groups. From any thread. */
@@ -80,7 +80,7 @@ final class ConsumerGroupStore {
     }
 
     /** Executes an operation on a group. */
-    void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StreamRoom room = rooms.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         body.of(operation);
         long name = body.bytes();
@@ -94,7 +94,7 @@ final class ConsumerGroupStore {
             outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        RoomGroups itsGroups = room.groups;
+        RoomConsumerGroups itsGroups = room.groups;
         SharedConsumerGroup group = itsGroups == null ? null : itsGroups.find(name, length);
         if (group == null) {
             outcome.rejected(ErrorCode.GROUP_NOT_FOUND, 0);
@@ -124,7 +124,7 @@ final class ConsumerGroupStore {
             long growth = admin.growth(room, name, length);
             return room != null || growth == 0 ? growth : growth + StreamRoom.OVERHEAD_BYTES + roomLength;
         }
-        RoomGroups itsGroups = room == null ? null : room.groups;
+        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
         SharedConsumerGroup group = itsGroups == null ? null : itsGroups.find(name, length);
         boolean makesConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
                 && group != null
@@ -133,7 +133,8 @@ final class ConsumerGroupStore {
     }
 
     /** Returns whether anything changed. */
-    private boolean execute(byte type, SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    private boolean execute(
+            byte type, SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         return switch (type) {
             case OperationType.SHARED_SET_POSITION -> admin.setPosition(group, outcome);
             case OperationType.SHARED_CONFIGURE -> admin.configure(group);
@@ -225,10 +226,10 @@ final class ConsumerGroupStore {
         return new SharedConsumerGroup(room, name, number, config, memory, units, hashSeed);
     }
 
-    RoomGroups groupsOf(StreamRoom room) {
-        RoomGroups present = room.groups;
+    RoomConsumerGroups groupsOf(StreamRoom room) {
+        RoomConsumerGroups present = room.groups;
         if (present == null) {
-            present = new RoomGroups(room, hashSeed);
+            present = new RoomConsumerGroups(room, hashSeed);
             room.groups = present;
         }
         return present;
@@ -267,7 +268,7 @@ final class ConsumerGroupStore {
     }
 
     private void delete(SharedConsumerGroup group) {
-        RoomGroups present = groupsOf(group.room);
+        RoomConsumerGroups present = groupsOf(group.room);
         remove(group);
         present.remove(group);
         if (group.config.protectsEvents()) {
@@ -279,7 +280,7 @@ final class ConsumerGroupStore {
 
     /** Removes the groups of a room that is removed. */
     void roomRemoved(StreamRoom room) {
-        RoomGroups present = room.groups;
+        RoomConsumerGroups present = room.groups;
         if (present != null) {
             present.all().forEach(this::remove);
             present.clear();
@@ -313,7 +314,7 @@ final class ConsumerGroupStore {
     void restoreGroup(StreamRoom room, long item, int given) {
         int number = number(item, given);
         byte[] name = body.array();
-        ConsumerGroupRestore parts = restored.computeIfAbsent(number, _ -> new ConsumerGroupRestore());
+        PartlyRestoredGroup parts = restored.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         SharedConsumerGroup group = newGroup(room, name, number, SharedGroupOperationCodec.readConfig(body));
         if (parts.group != null || number <= 0) {
             throw new IllegalStateException("image: a group occurs twice");
@@ -325,14 +326,14 @@ final class ConsumerGroupStore {
     /** Restores pending events or dead letters. */
     void restoreEntries(long item, int given) {
         int number = number(item, given);
-        ConsumerGroupRestore parts = restored.computeIfAbsent(number, _ -> new ConsumerGroupRestore());
+        PartlyRestoredGroup parts = restored.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         while (body.hasMore()) {
             parts.add(ConsumerGroupImageCodec.readEntry(body, number, memory));
         }
     }
 
     void restoreEnd() {
-        for (ConsumerGroupRestore parts : restored.values()) {
+        for (PartlyRestoredGroup parts : restored.values()) {
             SharedConsumerGroup group = parts.group;
             if (group == null) {
                 throw new IllegalStateException("image: pending events of a group that does not exist");
@@ -371,20 +372,20 @@ final class ConsumerGroupStore {
     }
 
     private void move(long block) {
-        SharedConsumerGroup group = groups.get(PendingEntry.group(block));
+        SharedConsumerGroup group = groups.get(PendingStreamEntry.group(block));
         for (Gone gone : freed) {
-            group = gone.group().number == PendingEntry.group(block) ? gone.group() : group;
+            group = gone.group().number == PendingStreamEntry.group(block) ? gone.group() : group;
         }
         if (group == null || !group.ledger.has(block)) {
             return;
         }
-        long target = memory.blocks.allocate(PendingEntry.BYTES);
-        RawMemory.copy(block, target, PendingEntry.BYTES);
+        long target = memory.blocks.allocate(PendingStreamEntry.BYTES);
+        RawMemory.copy(block, target, PendingStreamEntry.BYTES);
         group.ledger.moved(target);
         memory.blocks.free(block);
     }
 
-    long digest(DigestSample sample) {
+    long digest(ShardDigestRange sample) {
         long digest = 0;
         for (SharedConsumerGroup group : groups.values()) {
             digest = KeyHash.mix(digest, ConsumerGroupDigest.of(group, sample));

@@ -3,7 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 
 /**
  * Finds events of a shard's rooms in database 0 by their correlation_id and their causation_id, in the order in which they were
@@ -16,16 +16,16 @@ final class EventCorrelationIndex {
 
     private static final long WITHIN_MASK = (1L << WITHIN_BITS) - 1;
     /** The items that a query scans per event that it may return. */
-    private static final int LOOKED_AT_PER_EVENT = 4;
+    private static final int SCANNED_PER_EVENT = 4;
 
     private final OrderedIndex correlations;
     private final OrderedIndex causations;
     private final long seed;
-    private final HandleTable<EventChunk> chunks;
-    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final HandleTable<StreamEventChunk> chunks;
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final OrderedIndex.Item item = new OrderedIndex.Item();
 
-    EventCorrelationIndex(SlabAllocator nodes, long seed, HandleTable<EventChunk> chunks) {
+    EventCorrelationIndex(SlabAllocator nodes, long seed, HandleTable<StreamEventChunk> chunks) {
         this.correlations = new OrderedIndex(nodes);
         this.causations = new OrderedIndex(nodes);
         this.seed = seed;
@@ -33,15 +33,15 @@ final class EventCorrelationIndex {
     }
 
     /** Returns how many items were added. */
-    int add(EventChunk chunk, long event) {
+    int add(StreamEventChunk chunk, long event) {
         int items = 0;
         long place = StoredStreamEvent.place(event);
         long payload = ((long) chunk.number << WITHIN_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
-        if (cursor.of(event).seek(EventFields.CORRELATION_ID)) {
+        if (cursor.of(event).seek(StreamEventFieldFormat.CORRELATION_ID)) {
             correlations.insert(cursor.valueHash(seed), place, payload);
             items++;
         }
-        if (cursor.of(event).seek(EventFields.CAUSATION_ID)) {
+        if (cursor.of(event).seek(StreamEventFieldFormat.CAUSATION_ID)) {
             causations.insert(cursor.valueHash(seed), place, payload);
             items++;
         }
@@ -52,35 +52,37 @@ final class EventCorrelationIndex {
     int remove(long event) {
         int items = 0;
         long place = StoredStreamEvent.place(event);
-        if (cursor.of(event).seek(EventFields.CORRELATION_ID) && correlations.remove(cursor.valueHash(seed), place)) {
+        if (cursor.of(event).seek(StreamEventFieldFormat.CORRELATION_ID)
+                && correlations.remove(cursor.valueHash(seed), place)) {
             items++;
         }
-        if (cursor.of(event).seek(EventFields.CAUSATION_ID) && causations.remove(cursor.valueHash(seed), place)) {
+        if (cursor.of(event).seek(StreamEventFieldFormat.CAUSATION_ID)
+                && causations.remove(cursor.valueHash(seed), place)) {
             items++;
         }
         return items;
     }
 
     /** See {@link ShardStreamStore#correlated}. */
-    long correlated(long id, int length, long after, int most, EventSink sink) {
-        return find(correlations, EventFields.CORRELATION_ID, id, length, after, most, sink);
+    long correlated(long id, int length, long after, int most, RoomEventSink sink) {
+        return find(correlations, StreamEventFieldFormat.CORRELATION_ID, id, length, after, most, sink);
     }
 
     /** See {@link ShardStreamStore#caused}. */
-    long caused(long id, int length, long after, int most, EventSink sink) {
-        return find(causations, EventFields.CAUSATION_ID, id, length, after, most, sink);
+    long caused(long id, int length, long after, int most, RoomEventSink sink) {
+        return find(causations, StreamEventFieldFormat.CAUSATION_ID, id, length, after, most, sink);
     }
 
-    private long find(OrderedIndex index, int field, long id, int length, long after, int most, EventSink sink) {
-        long hash = EventFieldCursor.hash(id, length, seed);
+    private long find(OrderedIndex index, int field, long id, int length, long after, int most, RoomEventSink sink) {
+        long hash = StreamEventFieldCursor.hash(id, length, seed);
         long place = after;
         int found = 0;
         for (int looked = 0; index.seek(hash, place + 1, item) && item.major == hash; looked++) {
-            if (found == most || looked >= (long) most * LOOKED_AT_PER_EVENT) {
+            if (found == most || looked >= (long) most * SCANNED_PER_EVENT) {
                 return place;
             }
             place = item.minor;
-            EventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
+            StreamEventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
             if (chunk == null || chunk.dropped || chunk.room.database() != 0) {
                 continue;
             }

@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.engine.retry.DeliveryFailureKind;
 import io.synap.engine.retry.RedriveJob;
@@ -20,7 +20,7 @@ final class GroupAckExecutor {
     /**
      * The old dead letters evicted per new one, so that a lowered limit is reached gradually.
      */
-    private static final int GIVEN_UP_PER_DEATH = 2;
+    private static final int EVICTED_PER_DEAD_LETTER = 2;
 
     private static final Retry BACKOFF = new Retry.Backoff();
 
@@ -34,15 +34,15 @@ final class GroupAckExecutor {
     }
 
     /** Returns whether anything changed, like all methods below. */
-    boolean ack(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    boolean ack(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         boolean wasFull = group.pendingCount() >= group.config.pendingMax();
         long done = 0;
         while (body.hasMore()) {
             long block = target(group, false);
-            outcome.item(refusal, block == 0 ? -1 : PendingEntry.offset(block));
+            outcome.item(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
                 // A claim can record a time of delivery that is still to come.
-                sink.processed(Math.max(0, now - PendingEntry.deliveredAt(block)));
+                sink.processed(Math.max(0, now - PendingStreamEntry.deliveredAt(block)));
                 done(group, block);
                 done++;
             }
@@ -61,7 +61,7 @@ final class GroupAckExecutor {
         long done = 0;
         while (body.hasMore()) {
             long block = target(group, true);
-            outcome.item(refusal, block == 0 ? -1 : PendingEntry.offset(block));
+            outcome.item(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
                 nackEntry(group, block, now, error, errorLength, retry);
                 done++;
@@ -93,7 +93,7 @@ final class GroupAckExecutor {
     /** A consumer releases an event that it had not started to process, see {@link DeliveryFailureKind#RETURNED}. */
     static void returned(SharedConsumerGroup group, long block) {
         group.ledger.release(block);
-        PendingEntry.setDeliveries(block, Math.max(0, PendingEntry.deliveries(block) - 1));
+        PendingStreamEntry.setDeliveries(block, Math.max(0, PendingStreamEntry.deliveries(block) - 1));
     }
 
     boolean extend(SharedConsumerGroup group, long now, OperationOutcome outcome) {
@@ -126,8 +126,8 @@ final class GroupAckExecutor {
             refusal = receipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
             return 0;
         }
-        boolean held = PendingEntry.state(block) == PendingEntry.HELD;
-        if ((receipt && (!held || PendingEntry.deliveryNumber(block) != second)) || (mustBeHeld && !held)) {
+        boolean held = PendingStreamEntry.state(block) == PendingStreamEntry.HELD;
+        if ((receipt && (!held || PendingStreamEntry.deliveryNumber(block) != second)) || (mustBeHeld && !held)) {
             refusal = ErrorCode.LEASE_LOST;
             return 0;
         }
@@ -147,7 +147,7 @@ final class GroupAckExecutor {
     /** Processes the first lease or delay that has ended. */
     void due(SharedConsumerGroup group, long now) {
         long block = group.ledger.firstDue();
-        if (PendingEntry.state(block) == PendingEntry.HELD) {
+        if (PendingStreamEntry.state(block) == PendingStreamEntry.HELD) {
             group.counts.expired++;
             fail(group, block, now, DeliveryFailureHistory.LEASE_EXPIRED, 0, 0, BACKOFF);
         } else {
@@ -161,7 +161,8 @@ final class GroupAckExecutor {
         group.ledger.failed(block, now, holder == null ? 0 : holder.number, cause, error, errorLength);
         if (retry instanceof Retry.Never) {
             deadLetter(group, block, DeathReason.REJECTED, now);
-        } else if (DeliveryFailureKind.FAILED.isLast(PendingEntry.deliveries(block), group.config.deliveriesMax())) {
+        } else if (DeliveryFailureKind.FAILED.isLast(
+                PendingStreamEntry.deliveries(block), group.config.deliveriesMax())) {
             deadLetter(group, block, DeathReason.MAX_DELIVERIES, now);
         } else if (group.event(block) == 0) {
             deadLetter(group, block, DeathReason.EXPIRED, now);
@@ -183,11 +184,11 @@ final class GroupAckExecutor {
             case Retry.After after -> after.delayMillis();
             case Retry.Backoff ignored ->
                 DeliveryFailureKind.FAILED.waitMillis(
-                        PendingEntry.deliveries(block),
+                        PendingStreamEntry.deliveries(block),
                         0,
                         group.config.backoffMinMillis(),
                         group.config.backoffMaxMillis(),
-                        PendingEntry.offset(block));
+                        PendingStreamEntry.offset(block));
         };
     }
 
@@ -210,7 +211,7 @@ final class GroupAckExecutor {
             return;
         }
         group.ledger.deadLetter(block, reason, now);
-        for (int i = 0; i < GIVEN_UP_PER_DEATH && group.deadCount() > most; i++) {
+        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && group.deadCount() > most; i++) {
             group.counts.dropped++;
             group.ledger.removeDead(group.dead(group.ledger.dead.ceiling(0)));
         }
@@ -219,6 +220,6 @@ final class GroupAckExecutor {
     /** The redrive in progress, if it made this event available again. */
     private static @Nullable RedriveJob jobOf(SharedConsumerGroup group, long block) {
         RedriveJob job = group.redrive;
-        return job != null && PendingEntry.redrive(block) == job.number() ? job : null;
+        return job != null && PendingStreamEntry.redrive(block) == job.number() ? job : null;
     }
 }

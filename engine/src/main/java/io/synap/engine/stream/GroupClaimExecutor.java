@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationBodyReader;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupClaimExecutor {
     /** The pending events that an automatic claim scans per event that it may return. */
-    private static final int LOOKS_PER_ITEM = 10;
+    private static final int SCANNED_PER_ITEM = 10;
 
     /** The upper limit for this number, unless more events may be returned: checking takes time under the lock. */
     private static final int LOOKS_MAX = 10_000;
@@ -54,7 +54,7 @@ final class GroupClaimExecutor {
     }
 
     /** Returns whether anything changed. */
-    boolean claim(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    boolean claim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
         long asked = body.getLong();
         long deliveredAt = asked < 0 || asked > now ? now : asked;
@@ -88,7 +88,7 @@ final class GroupClaimExecutor {
     private void goTo(SharedConsumerGroup group, long millis, long number) {
         int byMillis = Long.compareUnsigned(millis, group.lastMillis);
         if (byMillis > 0 || (byMillis == 0 && Long.compareUnsigned(number, group.lastNumber) > 0)) {
-            ConsumerGroupAdmin.moveBehind(group, millis, number);
+            GroupAdminExecutor.moveBehind(group, millis, number);
             changed = true;
         }
     }
@@ -100,7 +100,7 @@ final class GroupClaimExecutor {
         long offset = room.ceilingOfId(millis, number);
         boolean lives = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
         if (!lives && block != 0 && group.event(block) != 0) {
-            offset = PendingEntry.offset(block);
+            offset = PendingStreamEntry.offset(block);
         } else if (!lives) {
             if (block != 0) {
                 settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
@@ -109,7 +109,7 @@ final class GroupClaimExecutor {
             return -1;
         }
         boolean may = block != 0
-                ? now - PendingEntry.deliveredAt(block) >= idleMillis
+                ? now - PendingStreamEntry.deliveredAt(block) >= idleMillis
                 : force && group.pendingCount() < group.config.pendingMax();
         return may ? offset : -1;
     }
@@ -125,7 +125,7 @@ final class GroupClaimExecutor {
 
     private int countOf(long block) {
         // An event that was not pending counts as delivered once before.
-        int before = PendingEntry.deliveryNumber(block) == 0 ? 1 : PendingEntry.deliveries(block);
+        int before = PendingStreamEntry.deliveryNumber(block) == 0 ? 1 : PendingStreamEntry.deliveries(block);
         return justIds || before == Integer.MAX_VALUE ? before : before + 1;
     }
 
@@ -136,7 +136,7 @@ final class GroupClaimExecutor {
             long deliveredAt,
             int deliveries,
             long now,
-            ValueSink sink) {
+            OperationResultSink sink) {
         group.ledger.hold(block, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
         claimer.activeMillis = now;
         changed = true;
@@ -149,14 +149,14 @@ final class GroupClaimExecutor {
     }
 
     /** Returns whether anything changed. The last delivery may be a cursor, where the next claim continues. */
-    boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
         long offset = group.pendingCeilingOfId(body.getLong(), body.getLong());
         int countLeft = body.getInt();
         long bytesLeft = body.getLong();
         justIds = body.getByte() != 0;
         consumersMax = body.getInt();
-        long looksLeft = Math.max(countLeft, Math.min((long) countLeft * LOOKS_PER_ITEM, LOOKS_MAX));
+        long looksLeft = Math.max(countLeft, Math.min((long) countLeft * SCANNED_PER_ITEM, LOOKS_MAX));
         long claimed = 0;
         while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && looksLeft-- > 0) {
             long block = group.pending(offset);
@@ -167,7 +167,8 @@ final class GroupClaimExecutor {
                 settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
                 changed = true;
                 countLeft--;
-            } else if (!PendingEntry.isDelayed(block) && now - PendingEntry.deliveredAt(block) >= idleMillis) {
+            } else if (!PendingStreamEntry.isDelayed(block)
+                    && now - PendingStreamEntry.deliveredAt(block) >= idleMillis) {
                 GroupConsumer claimer = claimer(group, now, outcome);
                 if (claimer == null) {
                     break;

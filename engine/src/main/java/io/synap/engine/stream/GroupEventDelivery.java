@@ -87,12 +87,12 @@ public final class GroupEventDelivery {
 
     static void write(long target, int kind, long event, long pending) {
         RawMemory.putLong(target, event);
-        RawMemory.putLong(target + 8, PendingEntry.offset(pending));
-        RawMemory.putLong(target + 16, PendingEntry.idMillis(pending));
-        RawMemory.putLong(target + 24, PendingEntry.idNumber(pending));
-        RawMemory.putLong(target + 32, PendingEntry.deliveryNumber(pending));
-        RawMemory.putLong(target + 40, PendingEntry.deadline(pending));
-        RawMemory.putInt(target + 48, PendingEntry.deliveries(pending));
+        RawMemory.putLong(target + 8, PendingStreamEntry.offset(pending));
+        RawMemory.putLong(target + 16, PendingStreamEntry.idMillis(pending));
+        RawMemory.putLong(target + 24, PendingStreamEntry.idNumber(pending));
+        RawMemory.putLong(target + 32, PendingStreamEntry.deliveryNumber(pending));
+        RawMemory.putLong(target + 40, PendingStreamEntry.deadline(pending));
+        RawMemory.putInt(target + 48, PendingStreamEntry.deliveries(pending));
         RawMemory.putByte(target + 52, (byte) kind);
         setRedelivered(target, true);
     }

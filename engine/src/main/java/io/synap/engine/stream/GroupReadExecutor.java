@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
@@ -46,7 +46,7 @@ final class GroupReadExecutor {
     }
 
     /** Delivers events that are available again, then new ones; returns whether anything changed. */
-    boolean read(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    boolean read(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = body.bytes();
         int length = body.bytesLength();
         begin(body.getInt(), body.getLong());
@@ -77,7 +77,12 @@ final class GroupReadExecutor {
     }
 
     private void redeliver(
-            SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
+            SharedConsumerGroup group,
+            GroupConsumer consumer,
+            boolean noAck,
+            long leaseEnd,
+            long now,
+            OperationResultSink sink) {
         long offset = group.ledger.nextOf(PendingEntriesList.NO_OWNER, 0);
         while (offset >= 0 && hasCapacity()) {
             long block = group.pending(offset);
@@ -99,7 +104,7 @@ final class GroupReadExecutor {
         }
     }
 
-    private void sink(long event, long block, boolean noAck, boolean redelivered, ValueSink sink) {
+    private void sink(long event, long block, boolean noAck, boolean redelivered, OperationResultSink sink) {
         long delivery = scratch.address();
         if (noAck) {
             GroupEventDelivery.writeDone(delivery, event);
@@ -111,12 +116,17 @@ final class GroupReadExecutor {
     }
 
     static int nextDeliveryCount(long block) {
-        int deliveries = PendingEntry.deliveries(block);
+        int deliveries = PendingStreamEntry.deliveries(block);
         return deliveries == Integer.MAX_VALUE ? deliveries : deliveries + 1;
     }
 
     private void deliverNew(
-            SharedConsumerGroup group, GroupConsumer consumer, boolean noAck, long leaseEnd, long now, ValueSink sink) {
+            SharedConsumerGroup group,
+            GroupConsumer consumer,
+            boolean noAck,
+            long leaseEnd,
+            long now,
+            OperationResultSink sink) {
         StreamRoom room = group.room;
         while (hasCapacity() && (noAck || !isFull(group))) {
             long offset = nextNew(group);
@@ -152,11 +162,11 @@ final class GroupReadExecutor {
             return offset;
         }
         // The group's position was set to an id that the room had not reached.
-        return ConsumerGroupAdmin.ceilingBehind(room, group.lastMillis, group.lastNumber);
+        return GroupAdminExecutor.ceilingBehind(room, group.lastMillis, group.lastNumber);
     }
 
     /** Delivers a consumer's pending events to it again; returns whether anything changed. */
-    boolean reread(SharedConsumerGroup group, long now, OperationOutcome outcome, ValueSink sink) {
+    boolean reread(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = body.bytes();
         int length = body.bytesLength();
         long afterMillis = body.getLong();

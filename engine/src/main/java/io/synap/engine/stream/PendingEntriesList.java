@@ -81,7 +81,7 @@ final class PendingEntriesList {
             long at = pending.ceiling(middle);
             if (at < 0 || at >= high) {
                 high = middle;
-            } else if (PendingEntry.compareId(pending.get(at), millis, number) < 0) {
+            } else if (PendingStreamEntry.compareId(pending.get(at), millis, number) < 0) {
                 low = at + 1;
             } else {
                 high = middle;
@@ -98,7 +98,7 @@ final class PendingEntriesList {
         }
         long offset = ceilingOfId(millis, number);
         long block = offset < 0 ? 0 : pending.get(offset);
-        return block != 0 && PendingEntry.compareId(block, millis, number) == 0 ? block : 0;
+        return block != 0 && PendingStreamEntry.compareId(block, millis, number) == 0 ? block : 0;
     }
 
     /** Adds an event without a consumer; {@link #hold} must follow. */
@@ -108,11 +108,11 @@ final class PendingEntriesList {
         if (buried != 0) {
             removeDead(buried);
         }
-        long block = memory.blocks.allocate(PendingEntry.BYTES);
-        PendingEntry.create(
+        long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
+        PendingStreamEntry.create(
                 block, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
         put(pending, offset, block);
-        used(PendingEntry.BYTES);
+        used(PendingStreamEntry.BYTES);
         return block;
     }
 
@@ -124,14 +124,14 @@ final class PendingEntriesList {
      */
     void hold(long block, GroupConsumer consumer, long deliveredAt, long deadline, int deliveries) {
         detach(block);
-        PendingEntry.setSlot(block, consumer.slot);
-        PendingEntry.setState(block, PendingEntry.HELD);
-        PendingEntry.setDeliveredAt(block, deliveredAt);
-        if (PendingEntry.firstDeliveredAt(block) == 0) {
-            PendingEntry.setFirstDeliveredAt(block, deliveredAt);
+        PendingStreamEntry.setSlot(block, consumer.slot);
+        PendingStreamEntry.setState(block, PendingStreamEntry.HELD);
+        PendingStreamEntry.setDeliveredAt(block, deliveredAt);
+        if (PendingStreamEntry.firstDeliveredAt(block) == 0) {
+            PendingStreamEntry.setFirstDeliveredAt(block, deliveredAt);
         }
-        PendingEntry.setDeliveryNumber(block, group.nextDeliveryNumber());
-        PendingEntry.setDeliveries(block, deliveries);
+        PendingStreamEntry.setDeliveryNumber(block, group.nextDeliveryNumber());
+        PendingStreamEntry.setDeliveries(block, deliveries);
         attach(block, deadline);
     }
 
@@ -144,92 +144,92 @@ final class PendingEntriesList {
     /** Makes an event available to all consumers. */
     void release(long block) {
         detach(block);
-        PendingEntry.setSlot(block, NO_OWNER);
-        PendingEntry.setState(block, PendingEntry.AVAILABLE);
+        PendingStreamEntry.setSlot(block, NO_OWNER);
+        PendingStreamEntry.setState(block, PendingStreamEntry.AVAILABLE);
         attach(block, 0);
     }
 
     /** Delays an event until this time. */
     void delay(long block, long until) {
         detach(block);
-        PendingEntry.setSlot(block, NO_OWNER);
-        PendingEntry.setState(block, PendingEntry.DELAYED);
+        PendingStreamEntry.setSlot(block, NO_OWNER);
+        PendingStreamEntry.setState(block, PendingStreamEntry.DELAYED);
         attach(block, until);
     }
 
     /** Removes an event that is done. */
     void remove(long block) {
         detach(block);
-        take(pending, PendingEntry.offset(block));
+        take(pending, PendingStreamEntry.offset(block));
         free(block);
     }
 
     /** Makes an event a dead letter. */
     void deadLetter(long block, DeathReason reason, long now) {
         detach(block);
-        take(pending, PendingEntry.offset(block));
-        PendingEntry.setSlot(block, NO_OWNER);
-        PendingEntry.setState(block, PendingEntry.DEAD);
-        PendingEntry.setReason(block, reason.code());
-        PendingEntry.setDeadline(block, now);
-        put(dead, PendingEntry.offset(block), block);
+        take(pending, PendingStreamEntry.offset(block));
+        PendingStreamEntry.setSlot(block, NO_OWNER);
+        PendingStreamEntry.setState(block, PendingStreamEntry.DEAD);
+        PendingStreamEntry.setReason(block, reason.code());
+        PendingStreamEntry.setDeadline(block, now);
+        put(dead, PendingStreamEntry.offset(block), block);
     }
 
     /** Makes a dead letter available again. */
     void redriveDeadLetter(long block, int redrive) {
-        long offset = PendingEntry.offset(block);
+        long offset = PendingStreamEntry.offset(block);
         take(dead, offset);
         long again = pending.get(offset);
         if (again != 0) {
             throw new IllegalStateException("an event is both pending and a dead letter");
         }
         put(pending, offset, block);
-        PendingEntry.setState(block, PendingEntry.AVAILABLE);
-        PendingEntry.setReason(block, 0);
-        PendingEntry.setDeliveries(block, 0);
-        PendingEntry.setRedrive(block, redrive);
+        PendingStreamEntry.setState(block, PendingStreamEntry.AVAILABLE);
+        PendingStreamEntry.setReason(block, 0);
+        PendingStreamEntry.setDeliveries(block, 0);
+        PendingStreamEntry.setRedrive(block, redrive);
         attach(block, 0);
     }
 
     void removeDead(long block) {
-        take(dead, PendingEntry.offset(block));
+        take(dead, PendingStreamEntry.offset(block));
         free(block);
     }
 
     /** Stores how an attempt failed. */
     void failed(long block, long now, int consumer, int cause, long error, int errorLength) {
-        pending.beforeChange(PendingEntry.offset(block));
-        long before = PendingEntry.failures(block);
+        pending.beforeChange(PendingStreamEntry.offset(block));
+        long before = PendingStreamEntry.failures(block);
         used(-DeliveryFailureHistory.usedBytes(before));
         long after = DeliveryFailureHistory.with(memory.failures, before, now, consumer, cause, error, errorLength);
-        PendingEntry.setFailures(block, after);
+        PendingStreamEntry.setFailures(block, after);
         used(DeliveryFailureHistory.usedBytes(after));
     }
 
     /** Restores a block from an image. */
     void restore(long block) {
-        long offset = PendingEntry.offset(block);
-        boolean isDead = PendingEntry.state(block) == PendingEntry.DEAD;
+        long offset = PendingStreamEntry.offset(block);
+        boolean isDead = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD;
         PagedIndex index = isDead ? dead : pending;
         if (index.get(offset) != 0) {
             throw new IllegalStateException("an event is pending twice in a group");
         }
         put(index, offset, block);
-        used(PendingEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingEntry.failures(block)));
+        used(PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
         if (!isDead) {
-            attach(block, PendingEntry.deadline(block));
+            attach(block, PendingStreamEntry.deadline(block));
         }
     }
 
     /** The block has moved to another address, unchanged. */
     void moved(long block) {
-        PagedIndex index = PendingEntry.state(block) == PendingEntry.DEAD ? dead : pending;
-        index.moved(PendingEntry.offset(block), block);
+        PagedIndex index = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD ? dead : pending;
+        index.moved(PendingStreamEntry.offset(block), block);
     }
 
     /** Whether this is the block of one of the group's events. */
     boolean has(long block) {
-        long offset = PendingEntry.offset(block);
+        long offset = PendingStreamEntry.offset(block);
         return offset >= 0 && (pending.get(offset) == block || dead.get(offset) == block);
     }
 
@@ -288,7 +288,7 @@ final class PendingEntriesList {
             unlist(block);
         }
         index.remove(offset);
-        long failures = PendingEntry.failures(block);
+        long failures = PendingStreamEntry.failures(block);
         if (failures != 0) {
             memory.failures.free(failures);
         }
@@ -296,14 +296,14 @@ final class PendingEntriesList {
     }
 
     private void free(long block) {
-        long failures = PendingEntry.failures(block);
-        used(-PendingEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
+        long failures = PendingStreamEntry.failures(block);
+        used(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
         if (failures != 0) {
             memory.failures.free(failures);
         }
-        long offset = PendingEntry.offset(block);
+        long offset = PendingStreamEntry.offset(block);
         memory.blocks.free(block);
-        RoomGroups groups = group.room.groups;
+        RoomConsumerGroups groups = group.room.groups;
         if (groups != null) {
             groups.settled(offset);
         }
@@ -311,51 +311,51 @@ final class PendingEntriesList {
 
     /** Removes an event from the indexes of consumers and deadlines, before either changes. */
     private void detach(long block) {
-        pending.beforeChange(PendingEntry.offset(block));
+        pending.beforeChange(PendingStreamEntry.offset(block));
         used(-listedBytes(block));
         unlist(block);
-        switch (PendingEntry.state(block)) {
-            case PendingEntry.HELD -> group.consumerAt(PendingEntry.slot(block)).pending--;
-            case PendingEntry.AVAILABLE -> available--;
-            case PendingEntry.DELAYED -> delayed--;
+        switch (PendingStreamEntry.state(block)) {
+            case PendingStreamEntry.HELD -> group.consumerAt(PendingStreamEntry.slot(block)).pending--;
+            case PendingStreamEntry.AVAILABLE -> available--;
+            case PendingStreamEntry.DELAYED -> delayed--;
             default -> {
                 // A new event is in no index.
             }
         }
-        PendingEntry.setDeadline(block, 0);
+        PendingStreamEntry.setDeadline(block, 0);
     }
 
     /** The size of its items in the indexes of consumers and deadlines. */
     private static long listedBytes(long block) {
-        int state = PendingEntry.state(block);
-        int items = (state == PendingEntry.HELD || state == PendingEntry.AVAILABLE ? 1 : 0)
-                + (PendingEntry.deadline(block) == 0 ? 0 : 1);
+        int state = PendingStreamEntry.state(block);
+        int items = (state == PendingStreamEntry.HELD || state == PendingStreamEntry.AVAILABLE ? 1 : 0)
+                + (PendingStreamEntry.deadline(block) == 0 ? 0 : 1);
         return (long) INDEX_ITEM_BYTES * items;
     }
 
     private void unlist(long block) {
-        long offset = PendingEntry.offset(block);
-        int state = PendingEntry.state(block);
-        if (state == PendingEntry.HELD || state == PendingEntry.AVAILABLE) {
-            var _ = owned.remove(PendingEntry.slot(block), offset);
+        long offset = PendingStreamEntry.offset(block);
+        int state = PendingStreamEntry.state(block);
+        if (state == PendingStreamEntry.HELD || state == PendingStreamEntry.AVAILABLE) {
+            var _ = owned.remove(PendingStreamEntry.slot(block), offset);
         }
-        if (PendingEntry.deadline(block) != 0) {
-            var _ = timers.remove(PendingEntry.deadline(block), offset);
+        if (PendingStreamEntry.deadline(block) != 0) {
+            var _ = timers.remove(PendingStreamEntry.deadline(block), offset);
         }
     }
 
     private void attach(long block, long deadline) {
-        long offset = PendingEntry.offset(block);
-        PendingEntry.setDeadline(block, deadline);
+        long offset = PendingStreamEntry.offset(block);
+        PendingStreamEntry.setDeadline(block, deadline);
         if (deadline != 0) {
             timers.insert(deadline, offset, 0);
         }
-        switch (PendingEntry.state(block)) {
-            case PendingEntry.HELD -> {
-                owned.insert(PendingEntry.slot(block), offset, 0);
-                group.consumerAt(PendingEntry.slot(block)).pending++;
+        switch (PendingStreamEntry.state(block)) {
+            case PendingStreamEntry.HELD -> {
+                owned.insert(PendingStreamEntry.slot(block), offset, 0);
+                group.consumerAt(PendingStreamEntry.slot(block)).pending++;
             }
-            case PendingEntry.AVAILABLE -> {
+            case PendingStreamEntry.AVAILABLE -> {
                 owned.insert(NO_OWNER, offset, 0);
                 available++;
             }

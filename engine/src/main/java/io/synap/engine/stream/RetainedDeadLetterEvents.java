@@ -11,15 +11,15 @@ import java.util.function.LongConsumer;
  */
 final class RetainedDeadLetterEvents {
     private final StreamRoom room;
-    private final EventChunkAllocator chunks;
+    private final StreamChunkAllocator chunks;
     private final LongConsumer usage;
     /** By the offset of the first event that was added. */
-    private final TreeMap<Long, EventChunk> byOffset = new TreeMap<>();
+    private final TreeMap<Long, StreamEventChunk> byOffset = new TreeMap<>();
 
     /**
      * @param usage receives the change of the logical size
      */
-    RetainedDeadLetterEvents(StreamRoom room, EventChunkAllocator chunks, LongConsumer usage) {
+    RetainedDeadLetterEvents(StreamRoom room, StreamChunkAllocator chunks, LongConsumer usage) {
         this.room = room;
         this.chunks = chunks;
         this.usage = usage;
@@ -27,13 +27,13 @@ final class RetainedDeadLetterEvents {
 
     /** The event with this offset; 0 if there is none. */
     long find(long offset) {
-        Map.Entry<Long, EventChunk> entry = byOffset.floorEntry(offset);
+        Map.Entry<Long, StreamEventChunk> entry = byOffset.floorEntry(offset);
         return entry == null ? 0 : entry.getValue().find(offset);
     }
 
     /** The lowest offset from this one on; -1 if there is none. */
     long ceiling(long offset) {
-        Map.Entry<Long, EventChunk> entry = byOffset.floorEntry(offset);
+        Map.Entry<Long, StreamEventChunk> entry = byOffset.floorEntry(offset);
         if (entry != null) {
             int place = entry.getValue().ceiling(offset);
             if (place < entry.getValue().count()) {
@@ -54,7 +54,7 @@ final class RetainedDeadLetterEvents {
         int length = head + (large ? 8 : StoredStreamEvent.fieldsLength(event));
         long offset = StoredStreamEvent.offset(event);
         long millis = StoredStreamEvent.idMillis(event);
-        EventChunk chunk = chunkFor(offset, millis, length, large);
+        StreamEventChunk chunk = chunkFor(offset, millis, length, large);
         long copy = chunk.reserve(chunks.slab(), length, offset, millis);
         RawMemory.putByte(copy + 6, (byte) flags);
         RawMemory.putByte(copy + 7, RawMemory.getByte(event + 7));
@@ -68,8 +68,8 @@ final class RetainedDeadLetterEvents {
         usage.accept(StoredStreamEvent.bytes(copy));
     }
 
-    private EventChunk chunkFor(long offset, long millis, int length, boolean large) {
-        Map.Entry<Long, EventChunk> last = byOffset.lastEntry();
+    private StreamEventChunk chunkFor(long offset, long millis, int length, boolean large) {
+        Map.Entry<Long, StreamEventChunk> last = byOffset.lastEntry();
         if (last != null && !large && last.getValue().canHold(length, offset, millis)) {
             chunks.units.beforeChange(last.getValue());
             return last.getValue();
@@ -79,22 +79,22 @@ final class RetainedDeadLetterEvents {
 
     /** Restores a chunk from an image, starting after its base. */
     void restore(long offset, long millis, long item, long itemEnd) {
-        EventChunk chunk = open(offset, millis, 0);
+        StreamEventChunk chunk = open(offset, millis, 0);
         chunk.restore(chunks.slab(), chunks.larges, item, itemEnd);
         usage.accept(chunk.bytes);
     }
 
     /** Adds an empty chunk, for a first event of this length. */
-    private EventChunk open(long offset, long millis, int length) {
-        EventChunk chunk = chunks.openKept(room, offset, millis, length);
+    private StreamEventChunk open(long offset, long millis, int length) {
+        StreamEventChunk chunk = chunks.openKept(room, offset, millis, length);
         byOffset.put(offset, chunk);
-        usage.accept(EventChunk.OVERHEAD_BYTES);
+        usage.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;
     }
 
     /** Removes an event, which must exist. */
     void remove(long offset) {
-        EventChunk chunk = byOffset.floorEntry(offset).getValue();
+        StreamEventChunk chunk = byOffset.floorEntry(offset).getValue();
         if (chunk.count() == 1) {
             byOffset.remove(chunk.baseOffset);
             drop(chunk);
@@ -114,13 +114,13 @@ final class RetainedDeadLetterEvents {
         byOffset.clear();
     }
 
-    private void drop(EventChunk chunk) {
-        usage.accept(-chunk.bytes - EventChunk.OVERHEAD_BYTES);
+    private void drop(StreamEventChunk chunk) {
+        usage.accept(-chunk.bytes - StreamEventChunk.OVERHEAD_BYTES);
         chunks.drop(chunk);
     }
 
     /** The chunks in order. */
-    Iterable<EventChunk> chunks() {
+    Iterable<StreamEventChunk> chunks() {
         return byOffset.values();
     }
 }

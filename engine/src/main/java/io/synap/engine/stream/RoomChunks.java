@@ -9,7 +9,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** The minimum capacity for chunks, which an empty room keeps. */
     private static final int CHUNKS_KEPT_MAX = 8;
 
-    private @Nullable EventChunk[] chunks = new EventChunk[1];
+    private @Nullable StreamEventChunk[] chunks = new StreamEventChunk[1];
     private int first;
     private int end;
 
@@ -52,8 +52,8 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     }
 
     /** A chunk by its index, oldest first. */
-    EventChunk chunk(int at) {
-        EventChunk chunk = chunks[first + at];
+    StreamEventChunk chunk(int at) {
+        StreamEventChunk chunk = chunks[first + at];
         if (chunk == null) {
             throw new IllegalStateException("a room has no chunk " + at);
         }
@@ -65,7 +65,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         return chunkOf(offset);
     }
 
-    void addChunk(EventChunk chunk) {
+    void addChunk(StreamEventChunk chunk) {
         if (end == chunks.length) {
             if (first > end / 2) {
                 System.arraycopy(chunks, first, chunks, 0, end - first);
@@ -87,7 +87,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
             chunks[--end] = null;
         }
         if (first == end) {
-            chunks = chunks.length > CHUNKS_KEPT_MAX ? new EventChunk[1] : chunks;
+            chunks = chunks.length > CHUNKS_KEPT_MAX ? new StreamEventChunk[1] : chunks;
             first = 0;
             end = 0;
         }
@@ -98,7 +98,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         Arrays.sort(chunks, first, end, (left, right) -> Long.compare(base(left), base(right)));
     }
 
-    private static long base(@Nullable EventChunk chunk) {
+    private static long base(@Nullable StreamEventChunk chunk) {
         return chunk == null ? Long.MAX_VALUE : chunk.baseOffset;
     }
 }

@@ -20,10 +20,10 @@ public final class RoomCopier {
     private static final int BUFFER_BYTES = 64 * 1024;
 
     private final ShardStreamStore space;
-    private final RoomRestore restore;
+    private final RoomImageLoader restore;
     private final ConsumerGroupStore groups;
 
-    RoomCopier(ShardStreamStore space, RoomRestore restore, ConsumerGroupStore groups) {
+    RoomCopier(ShardStreamStore space, RoomImageLoader restore, ConsumerGroupStore groups) {
         this.space = space;
         this.restore = restore;
         this.groups = groups;
@@ -34,13 +34,13 @@ public final class RoomCopier {
         long bytes = StreamRoom.OVERHEAD_BYTES
                 + room.name().length
                 + room.bytes
-                + (long) EventChunk.OVERHEAD_BYTES * room.chunkCount();
-        RoomGroups shared = room.groups;
+                + (long) StreamEventChunk.OVERHEAD_BYTES * room.chunkCount();
+        RoomConsumerGroups shared = room.groups;
         if (shared != null) {
             for (SharedConsumerGroup group : shared.all()) {
                 bytes += group.usedBytes();
             }
-            for (EventChunk chunk : shared.keptChunks()) {
+            for (StreamEventChunk chunk : shared.keptChunks()) {
                 bytes += chunk.usedBytes();
             }
         }
@@ -51,7 +51,7 @@ public final class RoomCopier {
     public static void write(StreamRoom room, Bytes name, OperationWriter out, LongConsumer sink) {
         try (ShardImageBuffer items = new ShardImageBuffer(BUFFER_BYTES)) {
             Runnable endPart = () -> sink.accept(operation(out.begin(OperationType.ROOM_LOAD_PART, name), items));
-            Consumer<EventChunk> addChunk = chunk -> {
+            Consumer<StreamEventChunk> addChunk = chunk -> {
                 items.ensure(chunk.imageBytes());
                 chunk.writeTo(items);
                 endPart.run();
@@ -62,7 +62,7 @@ public final class RoomCopier {
             for (int at = 0; at < room.chunkCount(); at++) {
                 addChunk.accept(room.chunk(at));
             }
-            RoomGroups shared = room.groups;
+            RoomConsumerGroups shared = room.groups;
             if (shared != null) {
                 shared.keptChunks().forEach(addChunk);
                 for (SharedConsumerGroup group : shared.all()) {

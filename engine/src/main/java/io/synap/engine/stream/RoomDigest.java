@@ -3,14 +3,14 @@ package io.synap.engine.stream;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import java.lang.foreign.Arena;
 
 /** Calculates the digest of a room with its events, which is the same on every copy. Stateless. */
 final class RoomDigest {
     private RoomDigest() {}
 
-    static long of(StreamRoom room, EventFieldCursor cursor, DigestSample sample) {
+    static long of(StreamRoom room, StreamEventFieldCursor cursor, ShardDigestRange sample) {
         long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,
@@ -38,16 +38,16 @@ final class RoomDigest {
         for (int at = sample.first(); at < room.chunkCount(); at += sample.step()) {
             digest = chunk(room.chunk(at), digest, cursor);
         }
-        RoomGroups groups = room.groups;
+        RoomConsumerGroups groups = room.groups;
         if (groups != null) {
-            for (EventChunk chunk : groups.keptChunks()) {
+            for (StreamEventChunk chunk : groups.keptChunks()) {
                 digest = sample.has(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
             }
         }
         return digest;
     }
 
-    private static long chunk(EventChunk chunk, long state, EventFieldCursor cursor) {
+    private static long chunk(StreamEventChunk chunk, long state, StreamEventFieldCursor cursor) {
         long digest = KeyHash.mix(KeyHash.mix(state, chunk.baseOffset), chunk.filled());
         for (int place = 0; place < chunk.count(); place++) {
             digest = event(chunk.event(place), digest, cursor);
@@ -55,7 +55,7 @@ final class RoomDigest {
         return digest;
     }
 
-    private static long event(long event, long state, EventFieldCursor cursor) {
+    private static long event(long event, long state, StreamEventFieldCursor cursor) {
         long digest = KeyHash.mix(state, StoredStreamEvent.offset(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.idMillis(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));

@@ -1,15 +1,15 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import org.jspecify.annotations.Nullable;
@@ -26,19 +26,19 @@ final class RoomOperationExecutor {
     static final int EVENTS_PER_APPEND_MAX = (1 << PLACE_BITS) - 1;
 
     private final ShardStreamStore space;
-    private final EventChunkAllocator chunks;
+    private final StreamChunkAllocator chunks;
     private final CopyOnWriteUnitRegistry units;
     private final RoomRetentionEnforcer retention;
     private final EventCorrelationIndex causes;
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamIdGenerator nextId = new StreamIdGenerator();
-    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     /** The number of last-checked events that may replace others. */
     private int replacing;
 
     RoomOperationExecutor(
             ShardStreamStore space,
-            EventChunkAllocator chunks,
+            StreamChunkAllocator chunks,
             RoomRetentionEnforcer retention,
             EventCorrelationIndex causes) {
         this.space = space;
@@ -118,7 +118,7 @@ final class RoomOperationExecutor {
         outcome.number(1);
     }
 
-    void append(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    void append(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         StreamRoom room = find(operation);
         body.of(operation);
         boolean create = body.getByte() != 0;
@@ -180,7 +180,7 @@ final class RoomOperationExecutor {
 
     /** The fields of the event of an append; null if it has several. */
     @Nullable
-    EventFieldCursor singleEvent(long operation, long now) {
+    StreamEventFieldCursor singleEvent(long operation, long now) {
         var _ = body.of(operation).getByte();
         retention.read(body);
         if (body.getInt() != 1) {
@@ -205,15 +205,17 @@ final class RoomOperationExecutor {
             cursor.of(fields, body.bytesLength());
             while (cursor.next()) {
                 int code = cursor.code();
-                boolean causal = code == EventFields.CORRELATION_ID || code == EventFields.CAUSATION_ID;
-                boolean replaces = keyed && code == EventFields.KEY;
+                boolean causal =
+                        code == StreamEventFieldFormat.CORRELATION_ID || code == StreamEventFieldFormat.CAUSATION_ID;
+                boolean replaces = keyed && code == StreamEventFieldFormat.KEY;
                 indexed += causal || replaces ? 1 : 0;
                 replacing += replaces ? 1 : 0;
             }
-            bytes += StoredStreamEvent.bytesMax(body.bytesLength()) + (long) EventChunk.INDEX_ITEM_BYTES * indexed;
+            bytes +=
+                    StoredStreamEvent.bytesMax(body.bytesLength()) + (long) StreamEventChunk.INDEX_ITEM_BYTES * indexed;
         }
-        long chunks = 1 + count / EventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
-        return bytes + chunks * EventChunk.OVERHEAD_BYTES;
+        long chunks = 1 + count / StreamEventChunk.EVENTS_MAX + bytes / StoredStreamEvent.INLINE_BYTES_MAX;
+        return bytes + chunks * StreamEventChunk.OVERHEAD_BYTES;
     }
 
     /** Why the events in the rest of the body cannot be appended; null if they can. */
@@ -249,7 +251,7 @@ final class RoomOperationExecutor {
         }
     }
 
-    private void appendEvent(StreamRoom room, long place, long now, ValueSink sink) {
+    private void appendEvent(StreamRoom room, long place, long now, OperationResultSink sink) {
         int fieldCount = body.getInt();
         long fields = body.bytes();
         int fieldsLength = body.bytesLength();
@@ -258,7 +260,7 @@ final class RoomOperationExecutor {
         int head = StoredStreamEvent.headLength(flags);
         int length = head + (large ? 8 : fieldsLength);
         long offset = room.nextOffset++;
-        EventChunk chunk = chunkFor(room, offset, length, large);
+        StreamEventChunk chunk = chunkFor(room, offset, length, large);
         long event = chunk.reserve(chunks.slab(), length, offset, nextId.millis);
         RawMemory.putByte(event + 6, (byte) flags);
         RawMemory.putByte(event + 7, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
@@ -285,10 +287,10 @@ final class RoomOperationExecutor {
         }
     }
 
-    private EventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
+    private StreamEventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
         int last = room.chunkCount() - 1;
         if (last >= 0) {
-            EventChunk chunk = room.chunk(last);
+            StreamEventChunk chunk = room.chunk(last);
             if (!large && chunk.canHold(length, offset, nextId.millis)) {
                 units.beforeChange(chunk);
                 return chunk;
@@ -304,8 +306,9 @@ final class RoomOperationExecutor {
         cursor.of(fields, length);
         while (cursor.next()) {
             flags |= switch (cursor.code()) {
-                case EventFields.KEY -> StoredStreamEvent.KEYED;
-                case EventFields.CORRELATION_ID, EventFields.CAUSATION_ID -> StoredStreamEvent.CAUSAL;
+                case StreamEventFieldFormat.KEY -> StoredStreamEvent.KEYED;
+                case StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID ->
+                    StoredStreamEvent.CAUSAL;
                 default -> 0;
             };
         }

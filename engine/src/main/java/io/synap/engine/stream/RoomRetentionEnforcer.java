@@ -13,7 +13,7 @@ import io.synap.protocol.operation.StreamOperation.Trim;
  */
 final class RoomRetentionEnforcer {
     private final ShardStreamStore space;
-    private final EventChunkAllocator chunks;
+    private final StreamChunkAllocator chunks;
     /** (deadline, epoch) with the room's number, for rooms whose oldest event will become too old. */
     private final OrderedIndex deadlines;
 
@@ -26,7 +26,7 @@ final class RoomRetentionEnforcer {
     /** Whether the current trim comes from the room's settings, not from a request. */
     private boolean own;
 
-    RoomRetentionEnforcer(ShardStreamStore space, EventChunkAllocator chunks, SlabAllocator nodes) {
+    RoomRetentionEnforcer(ShardStreamStore space, StreamChunkAllocator chunks, SlabAllocator nodes) {
         this.space = space;
         this.chunks = chunks;
         this.deadlines = new OrderedIndex(nodes);
@@ -71,7 +71,7 @@ final class RoomRetentionEnforcer {
      * the trim that was read and the room's settings.
      */
     long freedBy(StreamRoom room, int added, long addedBytes) {
-        RoomGroups groups = room.groups;
+        RoomConsumerGroups groups = room.groups;
         if (groups != null && groups.nextProtectedDead(0) >= 0) {
             return 0;
         }
@@ -85,7 +85,7 @@ final class RoomRetentionEnforcer {
         long events = room.length + added;
         long freed = 0;
         for (int at = 0; at < room.chunkCount(); at++) {
-            EventChunk chunk = room.chunk(at);
+            StreamEventChunk chunk = room.chunk(at);
             for (int place = 0; place < chunk.count(); place++) {
                 long event = chunk.event(place);
                 boolean fits = events <= eventsMax && room.bytes + addedBytes - freed <= bytesMax;
@@ -100,7 +100,7 @@ final class RoomRetentionEnforcer {
     }
 
     private static long protectedOffset(StreamRoom room) {
-        RoomGroups groups = room.groups;
+        RoomConsumerGroups groups = room.groups;
         return groups == null ? Long.MAX_VALUE : groups.protectedOffset();
     }
 
@@ -117,7 +117,7 @@ final class RoomRetentionEnforcer {
     private long trim(StreamRoom room, long spared) {
         long removed = 0;
         while (room.chunkCount() > 0) {
-            EventChunk chunk = room.chunk(0);
+            StreamEventChunk chunk = room.chunk(0);
             int due = due(room, chunk);
             if (limit > 0) {
                 due = (int) Math.min(due, limit - removed);
@@ -144,8 +144,8 @@ final class RoomRetentionEnforcer {
     }
 
     /** Keeps the dead letters of groups that protect their events, before the first events of a chunk are removed. */
-    private static void leaveDeadLetters(StreamRoom room, EventChunk chunk, int due) {
-        RoomGroups groups = room.groups;
+    private static void leaveDeadLetters(StreamRoom room, StreamEventChunk chunk, int due) {
+        RoomConsumerGroups groups = room.groups;
         if (groups == null) {
             return;
         }
@@ -167,7 +167,7 @@ final class RoomRetentionEnforcer {
     }
 
     /** The number of events to trim from the first chunk. */
-    private int due(StreamRoom room, EventChunk chunk) {
+    private int due(StreamRoom room, StreamEventChunk chunk) {
         return switch (by) {
             case NOTHING -> 0;
             case LENGTH -> (int) Math.max(0, Math.min(chunk.count(), room.length - bound));
@@ -178,7 +178,7 @@ final class RoomRetentionEnforcer {
         };
     }
 
-    private static int dueByBytes(long excess, EventChunk chunk) {
+    private static int dueByBytes(long excess, StreamEventChunk chunk) {
         if (excess >= chunk.bytes) {
             return chunk.count();
         }

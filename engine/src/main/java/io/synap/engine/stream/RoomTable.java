@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.SingleWriterCounter;
-import io.synap.engine.image.MultiVersionValue;
+import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.index.NameTable;
 import io.synap.protocol.operation.Bytes;
 import java.util.Set;
@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 /** The rooms of one database in a shard. Confined to its shard's lock, except the counts and the marked names. */
 public final class RoomTable {
     final NameTable<StreamRoom> rooms;
-    final MultiVersionValue<Integer> database;
+    final ImageVersionedValue<Integer> database;
     final SingleWriterCounter count = new SingleWriterCounter();
     final SingleWriterCounter expiringCount = new SingleWriterCounter();
     final Set<Bytes> marked = ConcurrentHashMap.newKeySet();
 
     RoomTable(int database, long hashSeed) {
         this.rooms = new NameTable<>(hashSeed);
-        this.database = new MultiVersionValue<>(database);
+        this.database = new ImageVersionedValue<>(database);
     }
 
     /** The number of rooms, including expired ones that are not removed yet. */
@@ -31,7 +31,7 @@ public final class RoomTable {
         return expiringCount.get();
     }
 
-    /** See {@link RoomTables#mark}. */
+    /** See {@link ShardRoomIndex#mark}. */
     public Iterable<Bytes> marked() {
         return marked;
     }

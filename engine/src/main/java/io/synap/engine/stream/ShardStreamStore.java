@@ -2,21 +2,21 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.memory.KeyHash;
-import io.synap.engine.memory.LargeValue;
 import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardStreamStore implements DataTypeStore {
     private final Readiness readiness;
     private final long hashSeed;
-    private final RoomTables tables;
+    private final ShardRoomIndex tables;
     /** The database in which rooms are found and listed. */
     private int shown;
 
@@ -41,11 +41,11 @@ public final class ShardStreamStore implements DataTypeStore {
 
     private final EventCorrelationIndex causes;
     final LargeValueAllocator larges;
-    private final EventChunkAllocator chunks;
+    private final StreamChunkAllocator chunks;
     private final RoomRetentionEnforcer retention;
     private final RoomOperationExecutor writer;
     private final ConsumerGroupStore groups;
-    private final RoomRestore restore;
+    private final RoomImageLoader restore;
     private final RoomCopier copies;
     private final ArrayDeque<CompactionKeyIndex> freedKeys = new ArrayDeque<>();
     /** Changed only under the lock. */
@@ -53,21 +53,21 @@ public final class ShardStreamStore implements DataTypeStore {
 
     private final AtomicLong roomCount = new AtomicLong();
     private final OperationBodyReader body = new OperationBodyReader();
-    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
     public ShardStreamStore(Parts parts) {
         this.readiness = parts.readiness();
         this.hashSeed = parts.hashSeed();
-        this.tables = new RoomTables(hashSeed, parts.units());
+        this.tables = new ShardRoomIndex(hashSeed, parts.units());
         this.nodes = new SlabAllocator(parts.pool());
-        HandleTable<EventChunk> chunkNumbers = new HandleTable<>();
+        HandleTable<StreamEventChunk> chunkNumbers = new HandleTable<>();
         this.causes = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
-        this.chunks = new EventChunkAllocator(parts.pool(), parts.units(), chunkNumbers, causes);
+        this.chunks = new StreamChunkAllocator(parts.pool(), parts.units(), chunkNumbers, causes);
         this.larges = chunks.larges;
         this.retention = new RoomRetentionEnforcer(this, chunks, nodes);
         this.writer = new RoomOperationExecutor(this, chunks, retention, causes);
         this.groups = new ConsumerGroupStore(parts, this, this::use);
-        this.restore = new RoomRestore(this, chunks, groups, retention, causes);
+        this.restore = new RoomImageLoader(this, chunks, groups, retention, causes);
         this.copies = new RoomCopier(this, restore, groups);
     }
 
@@ -76,7 +76,7 @@ public final class ShardStreamStore implements DataTypeStore {
         shown = database;
     }
 
-    public RoomTables tables() {
+    public ShardRoomIndex tables() {
         return tables;
     }
 
@@ -118,13 +118,13 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /**
      * Keeps the fields of a large event readable after the lock is released; positions are those of
-     * {@link EventFieldCursor}.
+     * {@link StreamEventFieldCursor}.
      */
-    public LargeValue retainLarge(long event) {
+    public LargeValueHandle retainLarge(long event) {
         if (!StoredStreamEvent.isLarge(event)) {
             throw new IllegalArgumentException("the event is not large");
         }
-        return new LargeValue(larges, StoredStreamEvent.pieces(event));
+        return new LargeValueHandle(larges, StoredStreamEvent.pieces(event));
     }
 
     /**
@@ -134,17 +134,17 @@ public final class ShardStreamStore implements DataTypeStore {
      * @param after the position to continue from: 0, or the result of the last call
      * @return the position for the next call, or -1 if there are no more events now
      */
-    public long correlated(long id, int length, long after, int most, EventSink sink) {
+    public long correlated(long id, int length, long after, int most, RoomEventSink sink) {
         return causes.correlated(id, length, after, most, sink);
     }
 
     /** Like {@link #correlated}, for events with this causation_id. */
-    public long caused(long id, int length, long after, int most, EventSink sink) {
+    public long caused(long id, int length, long after, int most, RoomEventSink sink) {
         return causes.caused(id, length, after, most, sink);
     }
 
     @Override
-    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> writer.configure(operation, sequence, now, outcome);
             case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> writer.delete(operation, outcome);
@@ -210,14 +210,16 @@ public final class ShardStreamStore implements DataTypeStore {
     /** The size of the event that an append of a single event would replace by compaction; 0 if there is none. */
     public long replacedBytes(StreamRoom room, long append, long now) {
         CompactionKeyIndex keys = room.keys;
-        EventFieldCursor fields = writer.singleEvent(append, now);
-        long offset = keys != null && fields != null && fields.seek(EventFields.KEY) ? keys.find(room, fields, -1) : -1;
+        StreamEventFieldCursor fields = writer.singleEvent(append, now);
+        long offset = keys != null && fields != null && fields.seek(StreamEventFieldFormat.KEY)
+                ? keys.find(room, fields, -1)
+                : -1;
         return offset < 0 ? 0 : StoredStreamEvent.bytes(room.event(offset));
     }
 
     /** Whether an append has a single event, and that lacks the field with this code. */
     public boolean lacksField(long append, int code, long now) {
-        EventFieldCursor fields = writer.singleEvent(append, now);
+        StreamEventFieldCursor fields = writer.singleEvent(append, now);
         return fields != null && !fields.seek(code);
     }
 
@@ -226,7 +228,7 @@ public final class ShardStreamStore implements DataTypeStore {
         for (StreamRoom room : tables.all()) {
             chunks.units.beforeChange(room);
             room.skips = true;
-            RoomGroups present = room.groups;
+            RoomConsumerGroups present = room.groups;
             if (present != null) {
                 present.all().forEach(groups::skip);
             }
@@ -297,14 +299,14 @@ public final class ShardStreamStore implements DataTypeStore {
         use(-StreamRoom.OVERHEAD_BYTES - room.name().length);
     }
 
-    EventChunk openChunk(StreamRoom room, long offset, long millis, int length) {
-        use(EventChunk.OVERHEAD_BYTES);
+    StreamEventChunk openChunk(StreamRoom room, long offset, long millis, int length) {
+        use(StreamEventChunk.OVERHEAD_BYTES);
         return chunks.open(room, offset, millis, length);
     }
 
     /** Removes a chunk with all its events from a room. */
     void dropChunk(StreamRoom room, int at) {
-        EventChunk chunk = room.chunk(at);
+        StreamEventChunk chunk = room.chunk(at);
         room.removeChunk(at);
         room.length -= chunk.count();
         room.bytes -= chunk.bytes;
@@ -314,7 +316,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Removes this many events from the start of a room's first chunk, which has more. */
     void removeFirst(StreamRoom room, int count) {
-        EventChunk chunk = room.chunk(0);
+        StreamEventChunk chunk = room.chunk(0);
         chunks.units.beforeChange(chunk);
         for (int i = 0; i < count; i++) {
             take(room, chunk, 0);
@@ -323,7 +325,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Removes one event. */
     void removeAt(StreamRoom room, int at, long offset) {
-        EventChunk chunk = room.chunk(at);
+        StreamEventChunk chunk = room.chunk(at);
         if (chunk.count() == 1) {
             dropChunk(room, at);
         } else {
@@ -332,7 +334,7 @@ public final class ShardStreamStore implements DataTypeStore {
         }
     }
 
-    private void take(StreamRoom room, EventChunk chunk, int place) {
+    private void take(StreamRoom room, StreamEventChunk chunk, int place) {
         long event = chunk.event(place);
         long bytes = StoredStreamEvent.bytes(event);
         long before = chunk.usedBytes();
@@ -356,7 +358,7 @@ public final class ShardStreamStore implements DataTypeStore {
         if (before != null) {
             freedKeys.add(before);
             for (int at = 0; at < room.chunkCount(); at++) {
-                EventChunk chunk = room.chunk(at);
+                StreamEventChunk chunk = room.chunk(at);
                 use(-chunk.usedBytes());
                 chunk.keyed = 0;
                 use(chunk.usedBytes());
@@ -404,7 +406,7 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = 0;
         for (StreamRoom room : tables.all()) {
             digest = KeyHash.mix(digest, RoomDigest.of(room, cursor, sample));

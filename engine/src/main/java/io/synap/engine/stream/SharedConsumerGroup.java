@@ -28,7 +28,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     static final int CONSUMER_OVERHEAD_BYTES = 128;
 
-    /** Receives pending events by the address of {@link PendingEntry}; returns false to stop. */
+    /** Receives pending events by the address of {@link PendingStreamEntry}; returns false to stop. */
     @FunctionalInterface
     public interface PendingVisitor {
         boolean pending(long pending);
@@ -169,7 +169,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The consumer of a pending event; null if no consumer has it. */
     public @Nullable GroupConsumer holder(long pending) {
-        return slots.get(PendingEntry.slot(pending));
+        return slots.get(PendingStreamEntry.slot(pending));
     }
 
     /** The consumer with this number, see {@link DeliveryFailureHistory#consumer}; null if it was removed. */
@@ -182,31 +182,31 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return null;
     }
 
-    /** The pending event with this offset, see {@link PendingEntry}; 0 if there is none. */
+    /** The pending event with this offset, see {@link PendingStreamEntry}; 0 if there is none. */
     public long pending(long offset) {
         return ledger.pending.get(offset);
     }
 
-    /** The dead letter with this offset, see {@link PendingEntry}; 0 if there is none. */
+    /** The dead letter with this offset, see {@link PendingStreamEntry}; 0 if there is none. */
     public long dead(long offset) {
         return ledger.dead.get(offset);
     }
 
     /** The failures of a pending event or a dead letter, see {@link DeliveryFailureHistory}; 0 if there are none. */
     public static long failures(long pending) {
-        return PendingEntry.failures(pending);
+        return PendingStreamEntry.failures(pending);
     }
 
     /** The event of a pending event or a dead letter; 0 if it was removed from the room. */
     public long event(long pending) {
-        long offset = PendingEntry.offset(pending);
+        long offset = PendingStreamEntry.offset(pending);
         long event = room.event(offset);
         return event != 0 ? event : keptEvent(offset);
     }
 
     /** The event that retention removed from the room but kept for its groups; 0 if there is none. */
     private long keptEvent(long offset) {
-        RoomGroups groups = room.groups;
+        RoomConsumerGroups groups = room.groups;
         return groups == null ? 0 : groups.keptEvent(offset);
     }
 

@@ -21,7 +21,7 @@ import io.synap.protocol.memory.RawMemory;
  *     the fields, or with LARGE the i64 address of the large value that contains them
  * </pre>
  *
- * The fields are read with a {@link EventFieldCursor}.
+ * The fields are read with a {@link StreamEventFieldCursor}.
  */
 public final class StoredStreamEvent {
     static final int HEADER_BYTES = 16;
@@ -42,12 +42,12 @@ public final class StoredStreamEvent {
 
     /** Its position in the room, from 0. */
     public static long offset(long event) {
-        return EventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + 4);
+        return StreamEventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + 4);
     }
 
     /** The milliseconds of its id, unsigned. */
     public static long idMillis(long event) {
-        return EventChunk.baseMillis(block(event)) + (RawMemory.getInt(event + 8) & 0xffff_ffffL);
+        return StreamEventChunk.baseMillis(block(event)) + (RawMemory.getInt(event + 8) & 0xffff_ffffL);
     }
 
     /** The sequence number of its id, unsigned. */
@@ -64,7 +64,7 @@ public final class StoredStreamEvent {
                 : idMillis(event);
     }
 
-    /** The size of all its fields in the format of {@link io.synap.protocol.operation.EventFields}. */
+    /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
         return isLarge(event) ? LargeValueAllocator.length(pieces(event)) : length(event) - headLength(flags(event));
     }
@@ -76,7 +76,7 @@ public final class StoredStreamEvent {
             return counted;
         }
         int count = 0;
-        EventFieldCursor cursor = new EventFieldCursor().of(event);
+        StreamEventFieldCursor cursor = new StreamEventFieldCursor().of(event);
         while (cursor.next()) {
             count++;
         }
@@ -140,14 +140,14 @@ public final class StoredStreamEvent {
     /** The maximum size of an event with this many bytes of fields. */
     static long bytesMax(int fieldsLength) {
         long fields = fieldsLength > INLINE_BYTES_MAX
-                ? 8 + EventChunk.OVERHEAD_BYTES + LargeValueAllocator.bytes(fieldsLength)
+                ? 8 + StreamEventChunk.OVERHEAD_BYTES + LargeValueAllocator.bytes(fieldsLength)
                 : fieldsLength;
-        return HEADER_BYTES_MAX + EventChunk.SLOT_BYTES + fields;
+        return HEADER_BYTES_MAX + StreamEventChunk.SLOT_BYTES + fields;
     }
 
     /** Its logical size, which is the same on every copy. */
     static long bytes(long event) {
-        long bytes = length(event) + (long) EventChunk.SLOT_BYTES;
+        long bytes = length(event) + (long) StreamEventChunk.SLOT_BYTES;
         return isLarge(event) ? bytes + LargeValueAllocator.bytes(LargeValueAllocator.length(pieces(event))) : bytes;
     }
 

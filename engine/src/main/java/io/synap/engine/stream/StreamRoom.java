@@ -1,7 +1,7 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.image.MultiVersionValue;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
@@ -38,7 +38,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     }
 
     private final ShardStreamStore space;
-    private final MultiVersionValue<QualifiedRoomName> place;
+    private final ImageVersionedValue<QualifiedRoomName> place;
     /** Its number in the shard's table of rooms on this copy. */
     final int number;
 
@@ -69,14 +69,14 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     long deadline = Long.MAX_VALUE;
 
     @Nullable
-    RoomGroups groups;
+    RoomConsumerGroups groups;
 
     @Nullable
     CompactionKeyIndex keys;
 
     StreamRoom(ShardStreamStore space, RoomTable table, byte[] name, int number) {
         this.space = space;
-        this.place = new MultiVersionValue<>(new QualifiedRoomName(table, name));
+        this.place = new ImageVersionedValue<>(new QualifiedRoomName(table, name));
         this.number = number;
     }
 
@@ -135,13 +135,13 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     }
 
     /** Its shared groups; null if it has none. */
-    public @Nullable RoomGroups groups() {
+    public @Nullable RoomConsumerGroups groups() {
         return groups;
     }
 
     /** Whether a group protects some of its events from retention. */
     public boolean hasProtectedEvents() {
-        RoomGroups present = groups;
+        RoomConsumerGroups present = groups;
         return present != null && (present.protectedOffset() < nextOffset || present.nextProtectedDead(0) >= 0);
     }
 
@@ -265,7 +265,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     public long ceiling(long offset) {
         int at = Math.max(0, chunkOf(offset));
         for (; at < chunkCount(); at++) {
-            EventChunk chunk = chunk(at);
+            StreamEventChunk chunk = chunk(at);
             int place = chunk.ceiling(offset);
             if (place < chunk.count()) {
                 return StoredStreamEvent.offset(chunk.event(place));
@@ -280,7 +280,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         if (at < 0) {
             return -1;
         }
-        EventChunk chunk = chunk(at);
+        StreamEventChunk chunk = chunk(at);
         int place = chunk.ceiling(offset);
         if (place < chunk.count() && StoredStreamEvent.offset(chunk.event(place)) == offset) {
             return offset;
@@ -292,7 +292,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     public long ceilingOfId(long millis, long number) {
         int at = Math.max(0, chunkOfId(millis, number));
         for (; at < chunkCount(); at++) {
-            EventChunk chunk = chunk(at);
+            StreamEventChunk chunk = chunk(at);
             int place = chunk.ceilingOfId(millis, number);
             if (place < chunk.count()) {
                 return StoredStreamEvent.offset(chunk.event(place));
@@ -307,7 +307,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         if (at < 0) {
             return -1;
         }
-        EventChunk chunk = chunk(at);
+        StreamEventChunk chunk = chunk(at);
         int place = chunk.ceilingOfId(millis, number);
         if (place < chunk.count() && StoredStreamEvent.compareId(chunk.event(place), millis, number) == 0) {
             return StoredStreamEvent.offset(chunk.event(place));
@@ -330,7 +330,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         if (low == chunkCount()) {
             return -1;
         }
-        EventChunk chunk = chunk(low);
+        StreamEventChunk chunk = chunk(low);
         return StoredStreamEvent.offset(chunk.event(chunk.ceilingOfTime(time)));
     }
 
@@ -340,11 +340,11 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
      *
      * @return the offset to continue from, or -1 if there are no more events up to the current end
      */
-    public long read(long from, long to, int most, long bytesMost, ValueSink sink) {
+    public long read(long from, long to, int most, long bytesMost, OperationResultSink sink) {
         int left = most;
         long bytesLeft = bytesMost;
         for (int at = Math.max(0, chunkOf(from)); at < chunkCount(); at++) {
-            EventChunk chunk = chunk(at);
+            StreamEventChunk chunk = chunk(at);
             int count = chunk.count();
             for (int place = chunk.ceiling(from); place < count; place++) {
                 long event = chunk.event(place);
@@ -364,11 +364,11 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     }
 
     /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
-    public long readBack(long from, long to, int most, long bytesMost, ValueSink sink) {
+    public long readBack(long from, long to, int most, long bytesMost, OperationResultSink sink) {
         int left = most;
         long bytesLeft = bytesMost;
         for (int at = chunkOf(from); at >= 0; at--) {
-            EventChunk chunk = chunk(at);
+            StreamEventChunk chunk = chunk(at);
             int place = chunk.ceiling(from);
             if (place == chunk.count() || StoredStreamEvent.offset(chunk.event(place)) > from) {
                 place--;

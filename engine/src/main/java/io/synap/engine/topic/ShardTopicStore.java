@@ -2,8 +2,8 @@ package io.synap.engine.topic;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.family.SingleWriterCounter;
-import io.synap.engine.family.ValueSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
@@ -13,7 +13,6 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Commit;
 import io.synap.protocol.operation.TopicOperation.CreateGroup;
@@ -21,7 +20,8 @@ import io.synap.protocol.operation.TopicOperation.CreateTopic;
 import io.synap.protocol.operation.TopicOperation.Join;
 import io.synap.protocol.operation.TopicOperation.ResetOffsets;
 import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.operation.TopicOperationCodec;
+import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -152,10 +152,10 @@ public final class ShardTopicStore implements DataTypeStore {
      * sink receives nothing.
      */
     @Override
-    public void execute(long operation, long sequence, long now, OperationOutcome outcome, ValueSink sink) {
+    public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
         long name = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
-        TopicOperation decoded = TopicCodec.decode(operation);
+        TopicOperation decoded = TopicOperationCodec.decode(operation);
         if (decoded instanceof TopicOperation.ResumeSessions && sessions.isEmpty()) {
             return;
         }
@@ -184,7 +184,7 @@ public final class ShardTopicStore implements DataTypeStore {
     public long growth(long operation, long now) {
         long name = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
-        return switch (TopicCodec.decode(operation)) {
+        return switch (TopicOperationCodec.decode(operation)) {
             case CreateTopic create ->
                 topics.find(name, length) != null
                         ? 0
@@ -462,7 +462,7 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(DigestSample sample) {
+    public long digest(ShardDigestRange sample) {
         long digest = topics.size();
         for (TopicMetadata topic : topics.all()) {
             digest = topic.digest(digest);

@@ -4,8 +4,8 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
@@ -19,7 +19,7 @@ import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -62,7 +62,7 @@ final class QueueEngineFixture implements AutoCloseable {
     }
 
     QueueEngineFixture(long hashSeed) {
-        engine = new StorageEngine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+        engine = new StorageEngine(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
         shard = engine.shard(withEncoded(
                 new QueueOperation.Delete(name()),
                 address -> HashSlots.shardOf(EncodedOperation.key(address), EncodedOperation.keyLength(address))));
@@ -109,7 +109,7 @@ final class QueueEngineFixture implements AutoCloseable {
         });
     }
 
-    private void apply(long operation, ValueSink sink) {
+    private void apply(long operation, OperationResultSink sink) {
         shard.lock();
         try {
             shard.apply(operation, now, outcome, sink);
@@ -225,7 +225,7 @@ final class QueueEngineFixture implements AutoCloseable {
     /** Processes everything that is due. */
     long advance() {
         long done = 0;
-        while (apply(new SystemOperation.Advance(7)).applied()) {
+        while (apply(new ShardControlOperation.Advance(7)).applied()) {
             done += outcome.number();
         }
         return done;
@@ -241,7 +241,7 @@ final class QueueEngineFixture implements AutoCloseable {
         });
     }
 
-    long count(MessageState state) {
+    long count(QueueMessageState state) {
         return queue().count(state);
     }
 

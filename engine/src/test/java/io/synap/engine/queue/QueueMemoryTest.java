@@ -3,7 +3,7 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.RandomTestSeed;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.QueueOperation;
@@ -147,12 +147,12 @@ final class QueueMemoryTest {
         String large = "abcdefghij".repeat(20_000);
         store.publish(large);
         store.shard.lock();
-        LargeValue held = store.shard.queues().retainLarge(store.queue().find(1));
+        LargeValueHandle held = store.shard.queues().retainLarge(store.queue().find(1));
         store.shard.unlock();
         assertThat(store.receiveOne("c").payload()).isEqualTo(large);
         assertThat(store.ack(new Receipt(1, 1))).isNull();
         store.tidy();
-        try (LargeValue value = held;
+        try (LargeValueHandle value = held;
                 Arena arena = Arena.ofConfined()) {
             long copy = arena.allocate(value.length()).address();
             value.copy(0, value.length(), copy);

@@ -61,7 +61,7 @@ final class QueueModelTest {
     }
 
     private static void assertSame(String context, Queue queue, QueueReferenceModel model) {
-        Map<MessageState, Long> counts = new HashMap<>();
+        Map<QueueMessageState, Long> counts = new HashMap<>();
         Set<String> consumers = new HashSet<>();
         for (ReferenceModelMessage item : model.live.values()) {
             long message = queue.find(item.id);
@@ -76,8 +76,8 @@ final class QueueModelTest {
                 consumers.add(item.consumer);
             }
         }
-        for (MessageState state : MessageState.values()) {
-            long expected = state == MessageState.DEAD ? model.letters.size() : counts.getOrDefault(state, 0L);
+        for (QueueMessageState state : QueueMessageState.values()) {
+            long expected = state == QueueMessageState.DEAD ? model.letters.size() : counts.getOrDefault(state, 0L);
             assertThat(queue.count(state)).as(context + ", " + state).isEqualTo(expected);
         }
         for (int priority = 0; priority < 10; priority++) {
@@ -85,7 +85,7 @@ final class QueueModelTest {
             assertThat(queue.readyCount(priority))
                     .as(context)
                     .isEqualTo(model.live.values().stream()
-                            .filter(item -> item.priority == each && item.state == MessageState.READY)
+                            .filter(item -> item.priority == each && item.state == QueueMessageState.READY)
                             .count());
         }
         assertThat(queue.depth()).as(context).isEqualTo(model.live.size());

@@ -3,9 +3,9 @@ package io.synap.engine.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class QueueOrderingTest {
         }
         store.publish("other");
         assertThat(store.receiveIds("c", 5)).containsExactly(1L, 4L);
-        assertThat(store.count(MessageState.WAITING)).isEqualTo(2);
+        assertThat(store.count(QueueMessageState.WAITING)).isEqualTo(2);
         store.nack(new Receipt(1, 1), 0, "");
         assertThat(store.receiveIds("c", 5)).containsExactly(1L);
         store.ack(new Receipt(1, 2));
@@ -50,8 +50,8 @@ final class QueueOrderingTest {
             store.publish("m");
         }
         store.publish(new MessageBuilder("low").priority(1).build());
-        store.nack(store.receiveOne("c").receipt(), QueueCodec.BEHIND, "");
-        store.nack(store.receiveOne("c").receipt(), QueueCodec.BEHIND, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
         assertThat(store.publish("later")).isEqualTo(5);
         assertThat(QueueMessageBlock.id(store.queue().backlog.ready().oldest())).isEqualTo(1);
         assertThat(store.receiveIds("c", 9)).containsExactly(3L, 1L, 2L, 5L, 4L);
@@ -67,7 +67,7 @@ final class QueueOrderingTest {
         store.publish(new MessageBuilder("first").key("k").build());
         store.publish(new MessageBuilder("second").key("k").build());
         store.publish("other");
-        store.nack(store.receiveOne("c").receipt(), QueueCodec.BEHIND, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
         assertThat(store.receiveIds("c", 9)).containsExactly(3L, 1L);
         store.ack(new Receipt(1, 2));
         assertThat(store.receiveIds("c", 9)).containsExactly(2L);

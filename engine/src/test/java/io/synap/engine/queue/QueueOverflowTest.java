@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +88,7 @@ final class QueueOverflowTest {
         for (int i = 0; i <= dropped; i++) {
             store.publish(new MessageBuilder("m").delay(60_000).build());
         }
-        assertThat(store.count(MessageState.DEAD)).isEqualTo(dropped);
+        assertThat(store.count(QueueMessageState.DEAD)).isEqualTo(dropped);
     }
 
     @Test
@@ -110,7 +110,8 @@ final class QueueOverflowTest {
 
     private void publishAsBefore(QueueOperation.Message message) {
         OperationOutcome outcome = store.applyWithout(
-                QueueCodec.DROPS_BY_ID, new QueueOperation.Publish(QueueEngineFixture.name(), List.of(message)));
+                QueueOperationCodec.DROPS_BY_ID,
+                new QueueOperation.Publish(QueueEngineFixture.name(), List.of(message)));
         assertThat(outcome.rejection()).isNull();
     }
 

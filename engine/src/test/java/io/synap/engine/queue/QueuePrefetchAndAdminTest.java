@@ -7,7 +7,7 @@ import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +80,7 @@ final class QueuePrefetchAndAdminTest {
         assertThat(store.ready).hasSize(2);
         store.receiveOne("c");
         store.now += 100;
-        store.apply(new SystemOperation.Advance(10));
+        store.apply(new ShardControlOperation.Advance(10));
         assertThat(store.ready).hasSize(3);
     }
 
@@ -101,7 +101,7 @@ final class QueuePrefetchAndAdminTest {
         store.receiveOne("c");
         store.receiveOne("c");
         assertThat(store.purge(Scope.READY)).isEqualTo(4);
-        assertThat(store.count(MessageState.LEASED)).isEqualTo(2);
+        assertThat(store.count(QueueMessageState.LEASED)).isEqualTo(2);
         assertThat(store.queue().depth()).isEqualTo(2);
         store.publish(new MessageBuilder("m").key("k").build());
         assertThat(store.receive("c", 5)).as("2 is active for this key").isEmpty();
@@ -167,7 +167,7 @@ final class QueuePrefetchAndAdminTest {
                 store.apply(new QueueOperation.Remove(QueueEngineFixture.name(), false, List.of(1L, 2L, 3L, 4L, 5L)));
         assertThat(removed.number()).isEqualTo(4);
         assertThat(removed.itemError(4)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
-        assertThat(store.queue().depth() + store.count(MessageState.DEAD)).isZero();
+        assertThat(store.queue().depth() + store.count(QueueMessageState.DEAD)).isZero();
         assertThat(store.queue().consumersInFlight()).isZero();
     }
 
@@ -185,7 +185,7 @@ final class QueuePrefetchAndAdminTest {
         assertThat(removed.itemError(0)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
         assertThat(removed.itemError(1)).isNull();
         assertThat(removed.itemError(2)).isEqualTo(ErrorCode.MESSAGE_NOT_FOUND);
-        assertThat(store.count(MessageState.DEAD)).isZero();
+        assertThat(store.count(QueueMessageState.DEAD)).isZero();
         assertThat(store.queue().depth()).isEqualTo(2);
     }
 

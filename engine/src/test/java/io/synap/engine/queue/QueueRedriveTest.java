@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.List;
 import java.util.Map;
@@ -90,8 +90,9 @@ final class QueueRedriveTest {
     @Test
     void inALogOfAnEarlierVersionWhatIsRedrivenExpires() {
         rejectWithTtl(5);
-        store.applyWithout(QueueCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
-        store.applyWithout(QueueCodec.REDRIVES_WITHOUT_TTL, beginning(0, "", 0, 0, 0, 0));
+        store.applyWithout(
+                QueueOperationCodec.WITHOUT_TTL, new QueueOperation.Redrive(QueueEngineFixture.name(), List.of(1L)));
+        store.applyWithout(QueueOperationCodec.REDRIVES_WITHOUT_TTL, beginning(0, "", 0, 0, 0, 0));
         store.now += 5;
         assertThat(store.advance()).isEqualTo(2);
         assertThat(store.letters())
@@ -114,12 +115,12 @@ final class QueueRedriveTest {
                 store.now += 100;
                 store.advance();
             }
-            assertThat(store.count(MessageState.READY)).isEqualTo(1 + 10 * second);
+            assertThat(store.count(QueueMessageState.READY)).isEqualTo(1 + 10 * second);
         }
         assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, false, 21, 0));
         store.now += 60_000;
         store.advance();
-        assertThat(store.count(MessageState.READY)).isEqualTo(30);
+        assertThat(store.count(QueueMessageState.READY)).isEqualTo(30);
         store.now += 1_000;
         store.advance();
         assertThat(store.queue().redrive().active()).isFalse();
@@ -132,7 +133,7 @@ final class QueueRedriveTest {
         begin(0, "", 0, 0, 0, 10);
         store.now += 60_000;
         store.advance();
-        assertThat(store.count(MessageState.READY)).isBetween(10L, 12L);
+        assertThat(store.count(QueueMessageState.READY)).isBetween(10L, 12L);
     }
 
     @Test
@@ -140,7 +141,7 @@ final class QueueRedriveTest {
         die(2_500, "");
         assertThat(begin(0, "", 0, 0, 0, 0)).isEqualTo(1_000);
         store.advance();
-        assertThat(store.count(MessageState.READY)).isEqualTo(2_500);
+        assertThat(store.count(QueueMessageState.READY)).isEqualTo(2_500);
     }
 
     @Test

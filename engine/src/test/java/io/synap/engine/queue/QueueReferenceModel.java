@@ -6,13 +6,13 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,7 +63,7 @@ final class QueueReferenceModel {
         received.clear();
         if (operation instanceof QueueOperation.Configure configure) {
             configure(configure);
-        } else if (operation instanceof SystemOperation.Advance advance) {
+        } else if (operation instanceof ShardControlOperation.Advance advance) {
             number = exists ? advance(advance.itemsMax(), now) : 0;
             applied = number > 0;
         } else if (!exists) {
@@ -233,7 +233,7 @@ final class QueueReferenceModel {
             deliveryCounter++;
             item.delivery++;
             item.count++;
-            item.state = MessageState.LEASED;
+            item.state = QueueMessageState.LEASED;
             item.leaseEnd = now + lease;
             item.consumer = consumer;
             received.add(
@@ -258,7 +258,7 @@ final class QueueReferenceModel {
         Comparator<ReferenceModelMessage> order =
                 every > 0 && (deliveryCounter + 1) % every == 0 ? byPriority.reversed() : byPriority;
         return live.values().stream()
-                .filter(item -> item.state == MessageState.READY)
+                .filter(item -> item.state == QueueMessageState.READY)
                 .min(order.thenComparingLong(item -> item.place).thenComparingLong(item -> item.placeNumber))
                 .orElse(null);
     }
@@ -293,24 +293,24 @@ final class QueueReferenceModel {
     private void ended(ReferenceModelMessage item, Bytes error, long delay, long now) {
         long most =
                 item.message.maxDeliveries() > 0 ? item.message.maxDeliveries() : setting(QueueSetting.MAX_DELIVERIES);
-        boolean failed = delay >= QueueCodec.BACKOFF || delay == QueueCodec.BEHIND;
+        boolean failed = delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.BEHIND;
         if (failed && item.count >= most) {
             die(item, DeathReason.MAX_DELIVERIES, error, now);
             return;
         }
         told(item, error);
-        item.lost = delay == QueueCodec.LOST ? Math.min(8, item.lost + 1) : 0;
-        item.count -= delay == QueueCodec.RELEASE || delay == QueueCodec.LOST ? 1 : 0;
+        item.lost = delay == QueueOperationCodec.LOST ? Math.min(8, item.lost + 1) : 0;
+        item.count -= delay == QueueOperationCodec.RELEASE || delay == QueueOperationCodec.LOST ? 1 : 0;
         long wait = Math.max(0, delay);
-        if (delay == QueueCodec.BACKOFF) {
+        if (delay == QueueOperationCodec.BACKOFF) {
             wait = backoff(item, item.count);
         } else if (item.lost > 2) {
             wait = backoff(item, (item.lost == 8 ? item.delivery : item.lost) - 2);
         }
         enter(item, wait == 0 ? 0 : now + wait, now);
-        if (delay == QueueCodec.BEHIND) {
+        if (delay == QueueOperationCodec.BEHIND) {
             putBehind++;
-            if (item.state == MessageState.READY) {
+            if (item.state == QueueMessageState.READY) {
                 item.place = nextId - 1;
                 item.placeNumber = putBehind;
             }
@@ -337,7 +337,7 @@ final class QueueReferenceModel {
             return;
         }
         told(item, error);
-        item.state = MessageState.DEAD;
+        item.state = QueueMessageState.DEAD;
         item.reason = reason;
         item.died = now;
         letters.put(nextLetter++, item);
@@ -466,9 +466,9 @@ final class QueueReferenceModel {
         live.put(item.id, item);
         item.notBefore = notBefore;
         item.inItsPlace();
-        item.state = MessageState.WAITING;
+        item.state = QueueMessageState.WAITING;
         if (item.message.orderingKey().length() == 0) {
-            item.state = notBefore > now ? MessageState.DELAYED : MessageState.READY;
+            item.state = notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
         }
         settleKeys(now);
     }
@@ -487,12 +487,12 @@ final class QueueReferenceModel {
                 continue;
             }
             boolean isActive = active.get(item.message.orderingKey().toString()) == item;
-            if (isActive && item.state == MessageState.WAITING) {
-                item.state = item.notBefore > now ? MessageState.DELAYED : MessageState.READY;
-            } else if (!isActive && item.state != MessageState.WAITING) {
-                item.notBefore = item.state == MessageState.DELAYED ? item.notBefore : 0;
+            if (isActive && item.state == QueueMessageState.WAITING) {
+                item.state = item.notBefore > now ? QueueMessageState.DELAYED : QueueMessageState.READY;
+            } else if (!isActive && item.state != QueueMessageState.WAITING) {
+                item.notBefore = item.state == QueueMessageState.DELAYED ? item.notBefore : 0;
                 item.inItsPlace();
-                item.state = MessageState.WAITING;
+                item.state = QueueMessageState.WAITING;
             }
         }
     }

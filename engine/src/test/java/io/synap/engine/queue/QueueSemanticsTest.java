@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.DeathReason;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -127,7 +127,8 @@ final class QueueSemanticsTest {
             QueueEngineFixture.Received received = store.receiveOne("c");
             assertThat(received.delivery()).isEqualTo(delivery);
             assertThat(received.count()).isEqualTo(1);
-            assertThat(store.nack(received.receipt(), QueueCodec.RELEASE, "")).isNull();
+            assertThat(store.nack(received.receipt(), QueueOperationCodec.RELEASE, ""))
+                    .isNull();
         }
         assertThat(store.nack(store.receiveOne("c").receipt(), 0, "first failure"))
                 .isNull();
@@ -147,7 +148,7 @@ final class QueueSemanticsTest {
         store.publish("m");
         long[] waits = new long[12];
         for (int i = 0; i < waits.length; i++) {
-            assertThat(store.nack(store.receiveOne("c").receipt(), QueueCodec.LOST, ""))
+            assertThat(store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.LOST, ""))
                     .isNull();
             long deadline = store.queue().nextDeadline();
             waits[i] = deadline == Long.MAX_VALUE ? 0 : deadline - store.now;
@@ -158,8 +159,8 @@ final class QueueSemanticsTest {
             long whole = Math.min(200_000, 1_000L << (i - 2));
             assertThat(waits[i]).isBetween(whole / 2, whole);
         }
-        store.nack(store.receiveOne("c").receipt(), QueueCodec.RELEASE, "");
-        store.nack(store.receiveOne("c").receipt(), QueueCodec.LOST, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.RELEASE, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.LOST, "");
         assertThat(store.receiveOne("c").count()).isEqualTo(1);
     }
 
@@ -193,7 +194,7 @@ final class QueueSemanticsTest {
     void aNackWithADelayDelaysTheNextDelivery() {
         store.publish("m");
         store.nack(store.receiveOne("c").receipt(), 500, "later");
-        assertThat(store.count(MessageState.DELAYED)).isEqualTo(1);
+        assertThat(store.count(QueueMessageState.DELAYED)).isEqualTo(1);
         store.now += 499;
         assertThat(store.receive("c", 1)).isEmpty();
         store.now += 1;
@@ -208,7 +209,7 @@ final class QueueSemanticsTest {
                 QueueSetting.BACKOFF_MAX_MILLIS, 1_500L));
         store.publish("m");
         for (long whole : new long[] {100, 200, 400, 800, 1_500, 1_500, 1_500}) {
-            store.nack(store.receiveOne("c").receipt(), QueueCodec.BACKOFF, "");
+            store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BACKOFF, "");
             long wait = store.shard.nextDeadline() - store.now;
             assertThat(wait).isBetween(whole / 2, whole);
             store.now += wait;
@@ -225,7 +226,7 @@ final class QueueSemanticsTest {
         store.now += 1;
         assertThat(store.advance()).isEqualTo(1);
         assertThat(store.ack(first.receipt())).isEqualTo(ErrorCode.LEASE_LOST);
-        assertThat(store.count(MessageState.DELAYED)).isEqualTo(1);
+        assertThat(store.count(QueueMessageState.DELAYED)).isEqualTo(1);
         store.now += 1_000;
         QueueEngineFixture.Received second = store.receiveOne("c2");
         assertThat(second.delivery()).isEqualTo(2);
@@ -308,7 +309,7 @@ final class QueueSemanticsTest {
     void maxDeliveriesOfAMessageOverrideTheQueues() {
         store.publish(new MessageBuilder("m").maxDeliveries(1).build());
         store.nack(store.receiveOne("c").receipt(), 0, "");
-        assertThat(store.count(MessageState.DEAD)).isEqualTo(1);
+        assertThat(store.count(QueueMessageState.DEAD)).isEqualTo(1);
     }
 
     @Test

@@ -2,14 +2,14 @@ package io.synap.engine.queue;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueOperation.Message;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -66,11 +66,11 @@ final class RandomQueueOperations {
         }
         if (kind < 840) {
             long delay = switch (random.nextInt(7)) {
-                case 0 -> QueueCodec.BACKOFF;
-                case 1 -> QueueCodec.RELEASE;
-                case 2 -> QueueCodec.LOST;
-                case 3 -> QueueCodec.RELEASE_COUNTED;
-                case 4 -> QueueCodec.BEHIND;
+                case 0 -> QueueOperationCodec.BACKOFF;
+                case 1 -> QueueOperationCodec.RELEASE;
+                case 2 -> QueueOperationCodec.LOST;
+                case 3 -> QueueOperationCodec.RELEASE_COUNTED;
+                case 4 -> QueueOperationCodec.BEHIND;
                 default -> upTo(2, 200);
             };
             return new QueueOperation.Nack(queue, delay, error(), receipts());
@@ -88,7 +88,7 @@ final class RandomQueueOperations {
             return new QueueOperation.Remove(queue, random.nextBoolean(), ids());
         }
         if (kind < 960) {
-            return new SystemOperation.Advance(random.nextInt(20));
+            return new ShardControlOperation.Advance(random.nextInt(20));
         }
         return kind < 970 && withRedrives ? redrive() : rare(kind);
     }

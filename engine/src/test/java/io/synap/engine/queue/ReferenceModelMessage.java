@@ -14,7 +14,7 @@ final class ReferenceModelMessage {
     final int priority;
     long ttlDeadline;
     final boolean hasTtl;
-    MessageState state = MessageState.READY;
+    QueueMessageState state = QueueMessageState.READY;
     /**
      * Its position among messages of the same priority: after the message with this id, if the second number is not 0.
      */
@@ -48,7 +48,7 @@ final class ReferenceModelMessage {
     }
 
     boolean leased() {
-        return state == MessageState.LEASED;
+        return state == QueueMessageState.LEASED;
     }
 
     long timer() {

@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
@@ -183,7 +183,7 @@ final class EventIdTest {
                 .putLong(0)
                 .putLong(0);
         try {
-            store.shard.apply(writer.end(), store.now, store.outcome, ValueSink.NONE);
+            store.shard.apply(writer.end(), store.now, store.outcome, OperationResultSink.NONE);
         } finally {
             Reference.reachabilityFence(writer);
         }

@@ -169,9 +169,9 @@ final class GroupClaimTest {
         twoHaveTwoEach();
         claim("c", 0, store.now - 700, 7, false, false, 0, 1);
         assertThat(store.pending()).startsWith("0 c x7");
-        assertThat(PendingEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now - 700);
+        assertThat(PendingStreamEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now - 700);
         claim("c", 0, store.now + 700, 0, false, false, 0, 1);
-        assertThat(PendingEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now);
+        assertThat(PendingStreamEntry.deliveredAt(store.group().pending(0))).isEqualTo(store.now);
         assertThat(store.pending()).startsWith("0 c x0");
     }
 

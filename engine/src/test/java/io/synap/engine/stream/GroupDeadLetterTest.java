@@ -124,9 +124,9 @@ final class GroupDeadLetterTest {
         assertThat(store.pending()).isEmpty();
         assertThat(store.dead()).isEqualTo("0 max_deliveries");
         long dead = store.group().dead(0);
-        assertThat(PendingEntry.deliveries(dead)).isEqualTo(3);
-        assertThat(PendingEntry.firstDeliveredAt(dead)).isEqualTo(first);
-        assertThat(PendingEntry.diedAt(dead)).isEqualTo(store.now);
+        assertThat(PendingStreamEntry.deliveries(dead)).isEqualTo(3);
+        assertThat(PendingStreamEntry.firstDeliveredAt(dead)).isEqualTo(first);
+        assertThat(PendingStreamEntry.diedAt(dead)).isEqualTo(store.now);
         assertThat(store.group().event(dead)).isNotZero();
         long failures = SharedConsumerGroup.failures(dead);
         assertThat(errorOf(failures)).isEqualTo("still none");

@@ -6,6 +6,7 @@ import io.synap.engine.RandomTestSeed;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
@@ -14,7 +15,6 @@ import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -157,8 +157,9 @@ final class GroupDeterminismTest {
                         StreamOperation.Mode.UPDATE,
                         new StreamOperation.Settings(
                                 random.nextInt(3) * 100L, random.nextInt(2) * 5_000L, random.nextInt(2) * 900L, null));
-            case 33 -> random.nextInt(20) == 0 ? new StreamOperation.Delete(room) : new SystemOperation.Advance(3);
-            case 34, 35, 36, 37, 38, 39, 40 -> new SystemOperation.Advance(1 + random.nextInt(50));
+            case 33 ->
+                random.nextInt(20) == 0 ? new StreamOperation.Delete(room) : new ShardControlOperation.Advance(3);
+            case 34, 35, 36, 37, 38, 39, 40 -> new ShardControlOperation.Advance(1 + random.nextInt(50));
             default ->
                 new SharedGroupOperation.Read(
                         room, group, consumer, 1 + random.nextInt(20), 10_000, random.nextInt(9) == 0, 0, 10);

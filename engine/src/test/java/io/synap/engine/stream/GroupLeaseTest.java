@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.operation.SystemOperation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,7 +130,7 @@ final class GroupLeaseTest {
             store.read("a", 1);
             assertThat(store.out).hasSize(1);
             store.pass(1_000);
-            long wait = PendingEntry.deadline(store.group().pending(0)) - store.now;
+            long wait = PendingStreamEntry.deadline(store.group().pending(0)) - store.now;
             assertThat(wait).isBetween(whole / 2, whole);
             store.pass(wait);
         }
@@ -174,7 +174,7 @@ final class GroupLeaseTest {
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 25);
         store.now += 1_000;
-        store.apply(new SystemOperation.Advance(10));
+        store.apply(new ShardControlOperation.Advance(10));
         assertThat(store.outcome.number()).isEqualTo(10);
         assertThat(store.group().availableCount()).isEqualTo(10);
         assertThat(store.read("b", 25)).startsWith("0x2, 1x2").endsWith("9x2");

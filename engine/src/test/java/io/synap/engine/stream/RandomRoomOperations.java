@@ -2,6 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Append;
 import io.synap.protocol.operation.StreamOperation.Configure;
@@ -14,7 +15,6 @@ import io.synap.protocol.operation.StreamOperation.SetId;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.operation.StreamOperation.TrimRoom;
-import io.synap.protocol.operation.SystemOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -56,7 +56,7 @@ final class RandomRoomOperations {
                         random.nextInt(-1, 300),
                         random.nextBoolean() ? 0 : millis - random.nextInt(100),
                         0);
-            case 8, 9, 10, 11 -> new SystemOperation.Advance(Long.MAX_VALUE);
+            case 8, 9, 10, 11 -> new ShardControlOperation.Advance(Long.MAX_VALUE);
             default -> remove(room);
         };
     }

@@ -4,14 +4,15 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Append;
 import io.synap.protocol.operation.StreamOperation.EventId;
@@ -20,7 +21,6 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
-import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -65,7 +65,7 @@ final class RoomEngineFixture implements AutoCloseable {
     }
 
     RoomEngineFixture(long hashSeed) {
-        engine = new StorageEngine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+        engine = new StorageEngine(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
         shard = engine.shard(withText(TAG, (address, length) -> HashSlots.shardOf(address, length)));
     }
 
@@ -96,7 +96,7 @@ final class RoomEngineFixture implements AutoCloseable {
         return apply(operation, event -> ids.add(idOf(event)));
     }
 
-    OperationOutcome apply(Operation operation, ValueSink sink) {
+    OperationOutcome apply(Operation operation, OperationResultSink sink) {
         return withEncoded(operation, address -> {
             shard.apply(address, now, outcome, sink);
             if (outcome.applied()) {
@@ -176,7 +176,7 @@ final class RoomEngineFixture implements AutoCloseable {
     }
 
     long advance(long most) {
-        return apply(new SystemOperation.Advance(most)).number();
+        return apply(new ShardControlOperation.Advance(most)).number();
     }
 
     @Nullable
@@ -215,7 +215,7 @@ final class RoomEngineFixture implements AutoCloseable {
 
     static Seen seen(long event) {
         List<Field> fields = new ArrayList<>();
-        EventFieldCursor cursor = new EventFieldCursor().of(event);
+        StreamEventFieldCursor cursor = new StreamEventFieldCursor().of(event);
         while (cursor.next()) {
             try (Arena arena = Arena.ofConfined()) {
                 long name = arena.allocate(Math.max(1, cursor.nameLength())).address();

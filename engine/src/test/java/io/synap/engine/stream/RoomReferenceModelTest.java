@@ -170,7 +170,7 @@ final class RoomReferenceModelTest {
     private static List<String> causes(RoomEngineFixture store, String id, boolean correlation) {
         List<String> found = new ArrayList<>();
         ShardStreamStore rooms = store.shard.streams();
-        EventSink sink = (room, event) -> found.add(Bytes.of(room.name()) + " " + StoredStreamEvent.offset(event));
+        RoomEventSink sink = (room, event) -> found.add(Bytes.of(room.name()) + " " + StoredStreamEvent.offset(event));
         long after = 0;
         while (after >= 0) {
             long from = after;

@@ -6,14 +6,15 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
@@ -21,7 +22,6 @@ import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
-import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class SharedGroupFixture implements AutoCloseable {
     }
 
     SharedGroupFixture(long hashSeed) {
-        engine = new StorageEngine(new EngineOptions(hashSeed, AccessTracking.NONE, 1 << 20));
+        engine = new StorageEngine(new EngineOptions(hashSeed, LruLfuMode.NONE, 1 << 20));
         shard = withEncoded(new StreamOperation.Delete(ROOM), SharedGroupFixture::shardOf, engine);
     }
 
@@ -108,7 +108,7 @@ final class SharedGroupFixture implements AutoCloseable {
                         address,
                         now,
                         outcome,
-                        operation instanceof SharedGroupOperation ? this::collect : ValueSink.NONE);
+                        operation instanceof SharedGroupOperation ? this::collect : OperationResultSink.NONE);
             } finally {
                 shard.unlock();
             }
@@ -221,7 +221,7 @@ final class SharedGroupFixture implements AutoCloseable {
         now += millis;
         long done = 0;
         while (shard.nextDeadline() <= now) {
-            done += apply(new SystemOperation.Advance(10)).number();
+            done += apply(new ShardControlOperation.Advance(10)).number();
         }
         return done;
     }
@@ -239,7 +239,7 @@ final class SharedGroupFixture implements AutoCloseable {
 
     @Nullable
     SharedConsumerGroup findGroup() {
-        RoomGroups groups = room().groups();
+        RoomConsumerGroups groups = room().groups();
         if (groups != null) {
             for (SharedConsumerGroup group : groups.all()) {
                 if (Arrays.equals(group.name(), GROUP.toArray())) {
@@ -270,8 +270,9 @@ final class SharedGroupFixture implements AutoCloseable {
             GroupConsumer holder = group().holder(pending);
             String who = holder != null
                     ? Bytes.of(holder.name()).toString()
-                    : PendingEntry.isDelayed(pending) ? "later" : "nobody";
-            return lines.add(PendingEntry.offset(pending) + " " + who + " x" + PendingEntry.deliveries(pending));
+                    : PendingStreamEntry.isDelayed(pending) ? "later" : "nobody";
+            return lines.add(
+                    PendingStreamEntry.offset(pending) + " " + who + " x" + PendingStreamEntry.deliveries(pending));
         });
         return String.join(", ", lines);
     }
@@ -282,8 +283,8 @@ final class SharedGroupFixture implements AutoCloseable {
         var _ = group().visitDead(
                         0,
                         Integer.MAX_VALUE,
-                        dead -> lines.add(PendingEntry.offset(dead) + " "
-                                + Objects.requireNonNull(PendingEntry.reason(dead))
+                        dead -> lines.add(PendingStreamEntry.offset(dead) + " "
+                                + Objects.requireNonNull(PendingStreamEntry.reason(dead))
                                         .text()));
         return String.join(", ", lines);
     }

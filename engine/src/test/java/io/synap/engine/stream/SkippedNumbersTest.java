@@ -7,8 +7,8 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.QueueOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.SharedGroupOperation;
-import io.synap.protocol.operation.SystemOperation;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
@@ -85,7 +85,7 @@ class SkippedNumbersTest {
             List<String> before = work(lost, 1);
             before.addAll(work(lost, 2));
             assertThat(before).doesNotHaveDuplicates();
-            rest.apply(new SystemOperation.Skip());
+            rest.apply(new ShardControlOperation.Skip());
             List<String> after = work(rest, 3);
             after.addAll(work(rest, 4));
             assertThat(after).doesNotHaveDuplicates().doesNotContainAnyElementsOf(before);
@@ -96,7 +96,7 @@ class SkippedNumbersTest {
     void aRoomKnowsWhichOffsetsWereNeverUsed() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             store.fill("room", 3);
-            store.apply(new SystemOperation.Skip());
+            store.apply(new ShardControlOperation.Skip());
             StreamRoom room = store.room("room");
             assertThat(room.nextOffset()).isEqualTo(3);
             assertThat(room.appendOffset()).isEqualTo(EpochSequenceNumbers.SKIPPED + 3);
@@ -114,7 +114,7 @@ class SkippedNumbersTest {
     void idsContinueAfterAnExplicitOne() {
         try (RoomEngineFixture store = new RoomEngineFixture()) {
             assertThat(store.add("room", "5-1", "data", "a")).isEqualTo("5-1");
-            store.apply(new SystemOperation.Skip());
+            store.apply(new ShardControlOperation.Skip());
             assertThat(store.add("room", "5-2", "data", "b")).isEqualTo("5-2");
         }
     }
@@ -125,12 +125,12 @@ class SkippedNumbersTest {
                 RoomEngineFixture replayed = new RoomEngineFixture(2);
                 RoomEngineFixture restored = new RoomEngineFixture(3)) {
             prepare(store);
-            store.apply(new SystemOperation.Skip());
+            store.apply(new ShardControlOperation.Skip());
             byte[] image = store.image().toByteArray();
             long sequence = store.shard.sequence();
             int logged = store.log.size();
             work(store, 1);
-            store.apply(new SystemOperation.Skip());
+            store.apply(new ShardControlOperation.Skip());
             work(store, 2);
             replayed.replay(store.log);
             restored.restore(image, sequence, store.now);

@@ -2,10 +2,10 @@ package io.synap.engine.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Trim;
@@ -294,7 +294,7 @@ final class StreamRoomTest {
         store.fill("r", 3);
         StreamRoom room = store.room("r");
         long[] unread = {1};
-        room.groups = new RoomGroups(room, 0) {
+        room.groups = new RoomConsumerGroups(room, 0) {
             @Override
             long protectedOffset() {
                 return unread[0];
@@ -341,11 +341,11 @@ final class StreamRoomTest {
         assertThat(StoredStreamEvent.isLarge(event)).isTrue();
         assertThat(RoomEngineFixture.seen(event).value("data")).isEqualTo(value);
         assertThat(RoomEngineFixture.seen(event).value("after")).isEqualTo("y");
-        EventFieldCursor cursor = new EventFieldCursor().of(event);
-        assertThat(cursor.seek(EventFields.DATA)).isTrue();
+        StreamEventFieldCursor cursor = new StreamEventFieldCursor().of(event);
+        assertThat(cursor.seek(StreamEventFieldFormat.DATA)).isTrue();
         assertThat(cursor.valueAddress()).isZero();
         int at = cursor.valuePosition();
-        try (LargeValue held = store.shard.streams().retainLarge(event)) {
+        try (LargeValueHandle held = store.shard.streams().retainLarge(event)) {
             store.remove("r", store.events("r").get(1).id());
             store.tidy();
             assertThat(store.offsets("r")).containsExactly(0L, 2L);

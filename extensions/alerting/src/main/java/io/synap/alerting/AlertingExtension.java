@@ -1,6 +1,6 @@
 package io.synap.alerting;
 
-import static io.synap.extension.storage.StorageTrait.RESULTS;
+import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
 
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.descriptor.NotificationDescriptors;
@@ -11,11 +11,11 @@ import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.extension.storage.StorageTrait;
-import io.synap.logs.LogAnalysis;
+import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.logs.LogAnalysisService;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class AlertingExtension implements Extension {
     }
 
     @Override
-    public Map<String, Set<StorageTrait>> reservedNames() {
+    public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         return Map.of("alerts", Set.of(RESULTS), "alert-history", Set.of(RESULTS));
     }
 
@@ -41,13 +41,13 @@ public final class AlertingExtension implements Extension {
 
     @Override
     public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
-        LogAnalysis logs = context.get(LogAnalysis.class);
+        LogAnalysisService logs = context.get(LogAnalysisService.class);
         AlertService alerts = new AlertService(
                 logs.store(),
                 context.get(AlertCounters.class),
                 context.get(NotificationSettings.class),
                 logs.index(),
-                context.get(OutboundTransport.class),
+                context.get(HttpAndMailTransport.class),
                 context.get(ServerMetricSource.class));
         logs.projects().onRemoval(alerts::forget);
         alerts.register(handlers);

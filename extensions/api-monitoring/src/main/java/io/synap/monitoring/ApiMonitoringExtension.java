@@ -1,19 +1,19 @@
 package io.synap.monitoring;
 
-import static io.synap.extension.storage.StorageTrait.RESULTS_ON_DEMAND;
+import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS_ON_DEMAND;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.storage.StorageTrait;
-import io.synap.monitoring.descriptor.ReplayDescriptors;
+import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.monitoring.descriptor.HttpReplayDescriptors;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.descriptor.TraceDescriptors;
-import io.synap.monitoring.replay.ReplayCounters;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.replay.HttpReplayCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.window.RollupCounters;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
@@ -28,12 +28,12 @@ public final class ApiMonitoringExtension implements Extension {
         return CommandGroup.commandsOf(
                 RequestRecordDescriptors.ALL,
                 RequestMetricDescriptors.ALL,
-                ReplayDescriptors.ALL,
+                HttpReplayDescriptors.ALL,
                 TraceDescriptors.ALL);
     }
 
     @Override
-    public Map<String, Set<StorageTrait>> reservedNames() {
+    public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         return Map.of(
                 "open-windows", Set.of(RESULTS_ON_DEMAND),
                 "minute-windows", Set.of(RESULTS_ON_DEMAND),
@@ -43,7 +43,7 @@ public final class ApiMonitoringExtension implements Extension {
 
     @Override
     public List<ExtensionMetrics> newMetrics() {
-        return List.of(new RequestCounters(), new RollupCounters(), new ReplayCounters());
+        return List.of(new RequestIngestCounters(), new RollupCounters(), new HttpReplayCounters());
     }
 
     @Override

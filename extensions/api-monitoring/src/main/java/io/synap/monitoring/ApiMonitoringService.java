@@ -4,20 +4,20 @@ import io.synap.client.room.NewEvent;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.jobs.JobService;
 import io.synap.jobs.RequestRollupJob;
-import io.synap.logs.LogAnalysis;
+import io.synap.logs.LogAnalysisService;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.ingest.RequestIngestCommands;
-import io.synap.monitoring.replay.ReplayCounters;
-import io.synap.monitoring.replay.ReplaySettings;
+import io.synap.monitoring.replay.HttpCaptureStore;
+import io.synap.monitoring.replay.HttpReplayCounters;
+import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.monitoring.replay.RequestReplayCommands;
-import io.synap.monitoring.replay.RequestSnapshotStore;
-import io.synap.monitoring.request.RequestBatchEncoder;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.monitoring.request.RequestRecordCommands;
+import io.synap.monitoring.request.RequestRecordEncoder;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.monitoring.trace.TraceCommands;
 import io.synap.monitoring.window.RequestMetricCommands;
@@ -32,19 +32,19 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
     private final ApiMonitorSettings settings;
     private final RequestRollupWorker windows;
     private final GeoLocator geoLocator;
-    private final RequestSnapshotStore snapshots;
+    private final HttpCaptureStore snapshots;
 
     ApiMonitoringService(ExtensionContext context, ExtensionHandler.Registry handlers) {
-        LogAnalysis logs = context.get(LogAnalysis.class);
-        ReplaySettings replay = context.get(ReplaySettings.class);
-        ReplayCounters replays = context.get(ReplayCounters.class);
-        RequestCounters requests = context.get(RequestCounters.class);
-        OutboundTransport transport = context.get(OutboundTransport.class);
+        LogAnalysisService logs = context.get(LogAnalysisService.class);
+        HttpReplaySettings replay = context.get(HttpReplaySettings.class);
+        HttpReplayCounters replays = context.get(HttpReplayCounters.class);
+        RequestIngestCounters requests = context.get(RequestIngestCounters.class);
+        HttpAndMailTransport transport = context.get(HttpAndMailTransport.class);
         store = logs.store();
         settings = context.get(ApiMonitorSettings.class);
         windows = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
-        snapshots = new RequestSnapshotStore(store, replay, replays);
+        snapshots = new HttpCaptureStore(store, replay, replays);
         new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);
@@ -58,16 +58,16 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
         return windows;
     }
 
-    public RequestSnapshotStore snapshots() {
+    public HttpCaptureStore snapshots() {
         return snapshots;
     }
 
     /** Appends records of the server's own requests to {@code monitor.project}. */
-    public void appendAccessRecords(List<RequestBatchEncoder> batches) {
+    public void appendAccessRecords(List<RequestRecordEncoder> batches) {
         geoLocator.refresh();
         List<NewEvent<byte[]>> events = batches.stream()
                 .map(each -> settings.geoFile().isEmpty() ? each : each.located(geoLocator::locate))
-                .map(RequestBatchEncoder::toEvent)
+                .map(RequestRecordEncoder::toEvent)
                 .toList();
         store.ensureProject(settings.project(), true);
         new RequestRecordStore(store, settings.project()).appendBatches(events, false);

@@ -2,8 +2,8 @@ package io.synap.extension;
 
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
@@ -24,7 +24,7 @@ public interface Extension {
     List<CommandSpec> commands();
 
     /** The rooms and queues that need special treatment, by their name after {@link ReservedNames#PREFIX} and before the project. */
-    Map<String, Set<StorageTrait>> reservedNames();
+    Map<String, Set<ExtensionStorageFlag>> reservedNames();
 
     /** Creates the counters of one server. They become part of its {@link ExtensionContext}. */
     List<ExtensionMetrics> newMetrics();

@@ -1,7 +1,7 @@
 package io.synap.jobs;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,7 +45,7 @@ public final class JobCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricCollector to) {
+    public void collect(MetricScrapeSink to) {
         to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
             points.add(0, "type", FIRST_TYPE, "status", "completed");
             processed.forEach((type, byStatus) ->

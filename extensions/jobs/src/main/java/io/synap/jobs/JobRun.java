@@ -114,18 +114,18 @@ public record JobRun(
 
     /** As the API shows it. */
     public ObjectNode json() {
-        return JobReplyFilter.compact(SnakeCaseJson.object()
+        return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("id", id)
                 .put("type", type)
                 .put("status", state.status())
                 .put("schedule", schedule)
-                .put("tick_ms", JobReplyFilter.orNull(tickMs))
+                .put("tick_ms", JobReplyFieldFilter.orNull(tickMs))
                 .put("queue", JobType.queue(type))
                 .put("message_id", state.messageId() == 0 ? "" : Long.toString(state.messageId()))
                 .put("attempts", state.attempts())
                 .put("created_ms", createdMs)
-                .put("started_ms", JobReplyFilter.orNull(state.startedMs()))
-                .put("ended_ms", JobReplyFilter.orNull(state.endedMs()))
+                .put("started_ms", JobReplyFieldFilter.orNull(state.startedMs()))
+                .put("ended_ms", JobReplyFieldFilter.orNull(state.endedMs()))
                 .put("last_error", state.error())
                 .put("progress", state.progress())
                 .put("note", state.note())

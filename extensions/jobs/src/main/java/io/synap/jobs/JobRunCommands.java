@@ -95,7 +95,7 @@ final class JobRunCommands {
         String id = request.has(KEY) ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String given = TextTruncation.line(request.header("x-correlation-id"));
-        PendingJob.Cause cause = new PendingJob.Cause(
+        UnpublishedJob.Cause cause = new UnpublishedJob.Cause(
                 schedule,
                 0,
                 request.line(CORRELATION_ID, given.isEmpty() ? recipient.requestId() : given),
@@ -106,10 +106,10 @@ final class JobRunCommands {
         Optional<JobRun> known = contents.find(JobRun.class, id);
         if (known.isPresent()) {
             return ExtensionReply.of(
-                    200, JobReplyFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
+                    200, JobReplyFieldFilter.to(request, type.id(), known.get().json(), WITHOUT_READ));
         }
         var _ = runs.requireCapacity(contents, type);
-        runs.publish(contents, type, List.of(PendingJob.of(id, type.id(), payload, cause, now, due)), List.of());
+        runs.publish(contents, type, List.of(UnpublishedJob.of(id, type.id(), payload, cause, now, due)), List.of());
         return ExtensionReply.of(contents.find(JobRun.class, id).orElseThrow().json());
     }
 

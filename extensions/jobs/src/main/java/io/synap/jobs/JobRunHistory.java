@@ -153,7 +153,7 @@ final class JobRunHistory {
 
     /** Publishes jobs and stores items atomically. */
     void publish(
-            JobStore.Contents contents, JobType type, List<PendingJob> jobs, List<? extends JobStore.Item> beside) {
+            JobStore.Contents contents, JobType type, List<UnpublishedJob> jobs, List<? extends JobStore.Item> beside) {
         List<JobStore.Item> items = new ArrayList<>(beside);
         if (contents.find(JobType.class, type.id()).isEmpty()) {
             items.add(type);

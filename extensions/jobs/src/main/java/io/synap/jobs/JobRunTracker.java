@@ -91,7 +91,8 @@ final class JobRunTracker {
             }
         }
         // A worker can finish a redriven job before a poll has seen it waiting.
-        boolean followsDead = !type.runsInServer() && departures(before.counts()) != departures(seen.counts());
+        boolean followsDead =
+                !type.runsInServer() && removedDeadLetters(before.counts()) != removedDeadLetters(seen.counts());
         List<JobRun> missing = Stream.concat(
                         contents.runs(type.id(), JobStore.Group.OPEN).stream(),
                         contents.runs(type.id(), JobStore.Group.DEAD).stream()
@@ -141,7 +142,7 @@ final class JobRunTracker {
     }
 
     /** It grows whenever a dead letter leaves. */
-    private static long departures(QueueStats.Counts counts) {
+    private static long removedDeadLetters(QueueStats.Counts counts) {
         return counts.redriven() + counts.deadLettersDropped() + counts.removed() + counts.purged();
     }
 

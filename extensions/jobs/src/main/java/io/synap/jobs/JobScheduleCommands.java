@@ -127,7 +127,7 @@ final class JobScheduleCommands {
         return jobStore.with(contents -> {
             JobSchedule before = named(contents, request, ID, Permission.CONFIGURE);
             JobSchedule saved = save(contents, before, request, paused.test(before));
-            return ExtensionReply.of(JobReplyFilter.to(request, saved.type(), json(saved), WITHOUT_READ));
+            return ExtensionReply.of(JobReplyFieldFilter.to(request, saved.type(), json(saved), WITHOUT_READ));
         });
     }
 
@@ -232,7 +232,7 @@ final class JobScheduleCommands {
     }
 
     private ObjectNode json(JobSchedule schedule) {
-        return JobReplyFilter.compact(SnakeCaseJson.object()
+        return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                         .put("id", schedule.id())
                         .put("type", schedule.type())
                         .put("cron", schedule.cron())
@@ -243,13 +243,13 @@ final class JobScheduleCommands {
                         .put("late_ms_max", schedule.lateMsMax())
                         .put("paused", schedule.paused())
                         .put("created_ms", schedule.createdMs())
-                        .put("next_ms", JobReplyFilter.orNull(next(schedule)))
+                        .put("next_ms", JobReplyFieldFilter.orNull(next(schedule)))
                         .put(
                                 "last_tick_ms",
-                                JobReplyFilter.orNull(schedule.position().lastTickMs()))
+                                JobReplyFieldFilter.orNull(schedule.position().lastTickMs()))
                         .put(
                                 "last_missed_ms",
-                                JobReplyFilter.orNull(schedule.position().lastMissedMs()))
+                                JobReplyFieldFilter.orNull(schedule.position().lastMissedMs()))
                         .put("last_error", scheduler.error(schedule)))
                 .set("payload", schedule.payloadJson());
     }

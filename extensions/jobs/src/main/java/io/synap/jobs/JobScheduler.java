@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.error.SynapClientException;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -99,7 +99,7 @@ final class JobScheduler {
     private long attempt(String id) {
         try {
             boolean hasProjects =
-                    !store.catalogue().list(MetadataStore.PROJECTS).isEmpty();
+                    !store.metadata().list(ProjectMetadataStore.PROJECTS).isEmpty();
             long next = jobStore.with(contents -> find(contents, id)
                     // The default jobs must not make a server start the analysis that has only looked at it.
                     .filter(schedule -> !schedule.paused() && (hasProjects || !contents.isEmpty()))
@@ -126,15 +126,15 @@ final class JobScheduler {
         long after = cron.beforeLast(schedule.missedKept(), before.afterMs(), now - schedule.lateMsMax());
         long[] ticks = cron.ticks(after, now).limit(room).toArray();
         JsonNode payload = schedule.payloadJson();
-        List<PendingJob> jobs = LongStream.of(ticks)
+        List<UnpublishedJob> jobs = LongStream.of(ticks)
                 // An earlier schedule with this id has published it, before the clock was set back.
                 .filter(tick ->
                         contents.find(JobRun.class, schedule.runId(tick)).isEmpty())
-                .mapToObj(tick -> PendingJob.of(
+                .mapToObj(tick -> UnpublishedJob.of(
                         schedule.runId(tick),
                         type.id(),
                         payload,
-                        new PendingJob.Cause(schedule.id(), tick, "", "", CompletionNotifier.Recipient.NOBODY),
+                        new UnpublishedJob.Cause(schedule.id(), tick, "", "", CompletionNotifier.Recipient.NOBODY),
                         now,
                         schedule.due(tick)))
                 .toList();

@@ -5,7 +5,7 @@ import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
@@ -31,7 +31,8 @@ public final class JobService implements ExtensionService {
      *
      * @param removeProject removes a project with all it has, if it passes the test
      */
-    public record Parts(RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
+    public record Dependencies(
+            RequestRollupJob rollups, BiPredicate<String, Predicate<LogProjectDefinition>> removeProject) {}
 
     private final JobCounters counters;
     private final JobStore jobStore;
@@ -47,9 +48,9 @@ public final class JobService implements ExtensionService {
             LogProjectStore store,
             JobSettings settings,
             JobCounters counters,
-            OutboundTransport outboundTransport,
+            HttpAndMailTransport outboundTransport,
             CompletionNotifier reports,
-            Parts parts,
+            Dependencies parts,
             ExtensionHandler.Registry handlers) {
         this.counters = counters;
         jobStore = new JobStore(store.client());

@@ -14,7 +14,7 @@ import io.synap.client.transport.Durability;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import io.synap.extension.storage.CompactedTable;
-import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * if another leader has written since the copy was read.
  */
 final class JobStore {
-    static final String ROOM = ServerJobQueues.ROOM;
+    static final String ROOM = JobStorageNames.ROOM;
 
     /** That are on their way at once. */
     private static final int REMOVALS_MAX = 100;
@@ -160,11 +160,11 @@ final class JobStore {
          * @return for each job the answer of its queue: {@code message_id} or {@code error}
          * @throws SynapException OVERLOADED if another leader has written
          */
-        List<Value> commit(List<? extends Item> changed, List<PendingJob> jobs) {
+        List<Value> commit(List<? extends Item> changed, List<UnpublishedJob> jobs) {
             createRoom();
             List<Item> all = new ArrayList<>(changed);
             ArrayNode commands = SnakeCaseJson.MAPPER.createArrayNode();
-            for (PendingJob job : jobs) {
+            for (UnpublishedJob job : jobs) {
                 all.add(job.run());
                 commands.addObject().put("command", "queue.publish").set("payload", job.publication());
             }

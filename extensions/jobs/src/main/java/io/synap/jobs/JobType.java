@@ -1,7 +1,7 @@
 package io.synap.jobs;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Permission;
 
 /**
@@ -23,7 +23,7 @@ record JobType(
         long createdMs)
         implements JobStore.Item {
     static final String BUILT_IN = "builtin";
-    static final String WEBHOOK = ServerJobQueues.WEBHOOK;
+    static final String WEBHOOK = JobStorageNames.WEBHOOK;
     static final String WORKER = "worker";
 
     static JobType of(String id, String handler, String description, String secret, long createdMs) {

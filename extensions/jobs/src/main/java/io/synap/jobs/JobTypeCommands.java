@@ -99,7 +99,7 @@ final class JobTypeCommands {
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
         JobType type = save(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE), request);
-        return ExtensionReply.of(JobReplyFilter.to(request, type.id(), json(type), WITHOUT_READ));
+        return ExtensionReply.of(JobReplyFieldFilter.to(request, type.id(), json(type), WITHOUT_READ));
     }
 
     private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
@@ -158,7 +158,7 @@ final class JobTypeCommands {
 
     private ObjectNode json(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
-        return JobReplyFilter.compact(SnakeCaseJson.object()
+        return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())
@@ -168,7 +168,7 @@ final class JobTypeCommands {
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())
                 .put("concurrency", type.handler().equals(JobType.WEBHOOK) ? Integer.valueOf(type.concurrency()) : null)
-                .put("created_ms", JobReplyFilter.orNull(type.createdMs()))
+                .put("created_ms", JobReplyFieldFilter.orNull(type.createdMs()))
                 .put("paused", queue.flatMap(stats -> stats.settings().paused()).orElse(false))
                 .put(
                         "waiting",

@@ -1,23 +1,23 @@
 package io.synap.jobs;
 
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BUILT_IN_QUEUE;
-import static io.synap.extension.storage.StorageTrait.JOB_SHARE;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
+import static io.synap.extension.storage.ExtensionStorageFlag.ACTIVATES;
+import static io.synap.extension.storage.ExtensionStorageFlag.BUILT_IN_QUEUE;
+import static io.synap.extension.storage.ExtensionStorageFlag.JOB_SHARE;
+import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
+import static io.synap.extension.storage.ExtensionStorageFlag.SECRET;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.storage.StorageTrait;
+import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.jobs.descriptor.JobRunDescriptors;
 import io.synap.jobs.descriptor.JobScheduleDescriptors;
 import io.synap.jobs.descriptor.JobTypeDescriptors;
-import io.synap.logs.LogAnalysis;
+import io.synap.logs.LogAnalysisService;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import java.util.HashMap;
@@ -33,8 +33,8 @@ public final class JobsExtension implements Extension {
     }
 
     @Override
-    public Map<String, Set<StorageTrait>> reservedNames() {
-        Map<String, Set<StorageTrait>> names = new HashMap<>();
+    public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
+        Map<String, Set<ExtensionStorageFlag>> names = new HashMap<>();
         names.put("jobs", Set.of(ACTIVATES, SECRET, JOB_SHARE, RESULTS));
         for (BuiltInJobType type : BuiltInJobType.values()) {
             names.put("jobs:".concat(type.name()), Set.of(BUILT_IN_QUEUE));
@@ -49,14 +49,14 @@ public final class JobsExtension implements Extension {
 
     @Override
     public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
-        LogAnalysis logs = context.get(LogAnalysis.class);
+        LogAnalysisService logs = context.get(LogAnalysisService.class);
         return new JobService(
                 logs.store(),
                 context.get(JobSettings.class),
                 context.get(JobCounters.class),
-                context.get(OutboundTransport.class),
+                context.get(HttpAndMailTransport.class),
                 context.get(CompletionNotifier.class),
-                new JobService.Parts(context.get(RequestRollupJob.class), logs.projects()::removeIf),
+                new JobService.Dependencies(context.get(RequestRollupJob.class), logs.projects()::removeIf),
                 handlers);
     }
 }

@@ -8,9 +8,9 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,9 +29,9 @@ final class MaintenanceJobs {
 
     private final LogProjectStore store;
     private final JobStore jobStore;
-    private final JobService.Parts parts;
+    private final JobService.Dependencies parts;
 
-    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Parts parts) {
+    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Dependencies parts) {
         this.store = store;
         this.jobStore = jobStore;
         this.parts = parts;
@@ -79,7 +79,7 @@ final class MaintenanceJobs {
         long now = store.nowMillis();
         int projects = 0;
         int files = 0;
-        for (LogProjectDefinition project : store.catalogue().list(MetadataStore.PROJECTS)) {
+        for (LogProjectDefinition project : store.metadata().list(ProjectMetadataStore.PROJECTS)) {
             if (project.deletedMillis() != 0) {
                 // It is asked again, because it can be restored until the moment of its removal.
                 Predicate<LogProjectDefinition> isDue =
@@ -87,7 +87,7 @@ final class MaintenanceJobs {
                 projects += parts.removeProject().test(project.id(), isDue) ? 1 : 0;
                 continue;
             }
-            for (UploadedFileMetadata file : store.catalogue().list(UploadedFileMetadata.KIND, project.id())) {
+            for (UploadedFileMetadata file : store.metadata().list(UploadedFileMetadata.KIND, project.id())) {
                 if (isOver(project, file.deletedMillis(), keptMillis, now)) {
                     Arguments which = Arguments.none()
                             .text("project", project.id())
@@ -123,10 +123,10 @@ final class MaintenanceJobs {
         List<String> problems = new ArrayList<>();
         long backlogBytes = 0;
         int behind = 0;
-        List<String> projects = store.catalogue().presentProjects().toList();
+        List<String> projects = store.metadata().presentProjects().toList();
         Instant oldest = store.clock().instant().minus(BACKLOG_AGE_MAX);
         for (String project : projects) {
-            RoomInfo input = new ProjectRooms(store.client(), project).backlog();
+            RoomInfo input = new LogProjectRooms(store.client(), project).backlog();
             backlogBytes += input.bytes();
             behind += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
         }

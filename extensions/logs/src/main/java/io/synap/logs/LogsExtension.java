@@ -1,33 +1,33 @@
 package io.synap.logs;
 
-import static io.synap.extension.storage.StorageTrait.ACTIVATES;
-import static io.synap.extension.storage.StorageTrait.BACKLOG_SHARE;
-import static io.synap.extension.storage.StorageTrait.COPIED_TO_HEAP;
-import static io.synap.extension.storage.StorageTrait.RESULTS;
-import static io.synap.extension.storage.StorageTrait.SECRET;
-import static io.synap.extension.storage.StorageTrait.STATE_SHARE;
+import static io.synap.extension.storage.ExtensionStorageFlag.ACTIVATES;
+import static io.synap.extension.storage.ExtensionStorageFlag.BACKLOG_SHARE;
+import static io.synap.extension.storage.ExtensionStorageFlag.COPIED_TO_HEAP;
+import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
+import static io.synap.extension.storage.ExtensionStorageFlag.SECRET;
+import static io.synap.extension.storage.ExtensionStorageFlag.STATE_SHARE;
 
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.storage.StorageTrait;
+import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.logs.descriptor.AiProviderDescriptors;
-import io.synap.logs.descriptor.AnalysisDescriptors;
 import io.synap.logs.descriptor.AssistantDescriptors;
 import io.synap.logs.descriptor.BenchmarkDescriptors;
 import io.synap.logs.descriptor.ClassificationDescriptors;
-import io.synap.logs.descriptor.ExportDescriptors;
 import io.synap.logs.descriptor.FileUploadDescriptors;
-import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.descriptor.KnowledgeDescriptors;
+import io.synap.logs.descriptor.LogAnalysisDescriptors;
+import io.synap.logs.descriptor.LogExportDescriptors;
+import io.synap.logs.descriptor.LogFindingDescriptors;
 import io.synap.logs.descriptor.LogIngestDescriptors;
+import io.synap.logs.descriptor.LogPatternDescriptors;
+import io.synap.logs.descriptor.LogProjectDescriptors;
 import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.descriptor.LogSourceDescriptors;
 import io.synap.logs.descriptor.LokiDescriptors;
-import io.synap.logs.descriptor.PatternDescriptors;
-import io.synap.logs.descriptor.ProjectDescriptors;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.export.share.ShareLinkPages;
@@ -46,19 +46,19 @@ public final class LogsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {
         return CommandGroup.commandsOf(
-                ProjectDescriptors.ALL,
+                LogProjectDescriptors.ALL,
                 FileUploadDescriptors.ALL,
                 LogIngestDescriptors.ALL,
                 LogSourceDescriptors.ALL,
-                PatternDescriptors.ALL,
+                LogPatternDescriptors.ALL,
                 ClassificationDescriptors.ALL,
                 KnowledgeDescriptors.ALL,
                 LogSearchDescriptors.ALL,
                 LokiDescriptors.ALL,
-                FindingDescriptors.ALL,
-                AnalysisDescriptors.ALL,
+                LogFindingDescriptors.ALL,
+                LogAnalysisDescriptors.ALL,
                 TicketDescriptors.ALL,
-                ExportDescriptors.ALL,
+                LogExportDescriptors.ALL,
                 ShareLinkDescriptors.ALL,
                 AiProviderDescriptors.ALL,
                 AssistantDescriptors.ALL,
@@ -66,7 +66,7 @@ public final class LogsExtension implements Extension {
     }
 
     @Override
-    public Map<String, Set<StorageTrait>> reservedNames() {
+    public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
         return Map.of(
                 "catalogue", Set.of(ACTIVATES, SECRET, COPIED_TO_HEAP),
                 "shares", Set.of(SECRET),
@@ -82,7 +82,7 @@ public final class LogsExtension implements Extension {
 
     @Override
     public ExtensionService newService(ExtensionContext context, ExtensionHandler.Registry handlers) {
-        return new LogAnalysis(context, handlers);
+        return new LogAnalysisService(context, handlers);
     }
 
     @Override

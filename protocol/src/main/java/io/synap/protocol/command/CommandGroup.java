@@ -51,12 +51,12 @@ public final class CommandGroup {
 
     /** Declares a command that reads stored data. */
     public CommandSpec read(String name, String summary) {
-        return other(Permission.READ, name, summary).flagged(CommandFlag.READONLY);
+        return other(Permission.READ, name, summary).flagged(RedisCommandFlag.READONLY);
     }
 
     /** Declares a command that changes stored data. */
     public CommandSpec write(String name, String summary) {
-        return other(Permission.WRITE, name, summary).flagged(CommandFlag.WRITE);
+        return other(Permission.WRITE, name, summary).flagged(RedisCommandFlag.WRITE);
     }
 
     /** Declares a write that also reveals or copies stored data, and so needs both permissions. */
@@ -71,7 +71,7 @@ public final class CommandGroup {
 
     /** Declares a command that creates, changes or removes a container, such as a queue. */
     public CommandSpec configure(String name, String summary) {
-        return other(Permission.CONFIGURE, name, summary).flagged(CommandFlag.WRITE);
+        return other(Permission.CONFIGURE, name, summary).flagged(RedisCommandFlag.WRITE);
     }
 
     /** Declares a command for administrators. */

@@ -31,12 +31,12 @@ public final class CommandSpec {
     private String redisName = "";
     private int arity;
     private KeySpec keys = KeySpec.NONE;
-    private Set<CommandFlag> flags = EnumSet.noneOf(CommandFlag.class);
+    private Set<RedisCommandFlag> flags = EnumSet.noneOf(RedisCommandFlag.class);
     private List<Name> names = List.of();
     private FieldSchema takes = FieldSchema.NONE;
     private FieldSchema answers = FieldSchema.NONE;
     private FieldSchema pathVariables = FieldSchema.NONE;
-    private List<Route> routes = List.of();
+    private List<CommandRoute> routes = List.of();
     private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
     private RetrySafety retry;
     private String label;
@@ -93,8 +93,8 @@ public final class CommandSpec {
     }
 
     /** @param count arguments with the name; negative for at least that many */
-    public CommandSpec redis(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
-        Set<CommandFlag> all = EnumSet.copyOf(flags);
+    public CommandSpec redis(String upperName, int count, KeySpec keySpec, RedisCommandFlag... more) {
+        Set<RedisCommandFlag> all = EnumSet.copyOf(flags);
         Collections.addAll(all, more);
         return edit(spec -> {
             spec.redisName = upperName;
@@ -105,7 +105,7 @@ public final class CommandSpec {
     }
 
     /** As {@link #redis}, for a command that clients cannot call by name. */
-    public CommandSpec redisOnly(String upperName, int count, KeySpec keySpec, CommandFlag... more) {
+    public CommandSpec redisOnly(String upperName, int count, KeySpec keySpec, RedisCommandFlag... more) {
         return redis(upperName, count, keySpec, more).unnamed();
     }
 
@@ -115,8 +115,8 @@ public final class CommandSpec {
     }
 
     /** Adds flags to a command that the Redis protocol does not have. */
-    public CommandSpec flagged(CommandFlag first, CommandFlag... more) {
-        Set<CommandFlag> all = EnumSet.of(first, more);
+    public CommandSpec flagged(RedisCommandFlag first, RedisCommandFlag... more) {
+        Set<RedisCommandFlag> all = EnumSet.of(first, more);
         all.addAll(flags);
         return edit(spec -> spec.flags = all);
     }
@@ -144,18 +144,18 @@ public final class CommandSpec {
     }
 
     /** Adds arguments, beside the names. */
-    public CommandSpec takes(FieldSource... fields) {
+    public CommandSpec takes(FieldSchemaPart... fields) {
         return edit(spec -> spec.takes = takes.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : takes.and(fields));
     }
 
     /** The members of its result. */
-    public CommandSpec answers(FieldSource... fields) {
+    public CommandSpec answers(FieldSchemaPart... fields) {
         return edit(spec -> spec.answers = FieldSchema.of(fields));
     }
 
     /** Adds an HTTP route. */
-    public CommandSpec at(Route route) {
-        List<Route> all = new ArrayList<>(routes);
+    public CommandSpec at(CommandRoute route) {
+        List<CommandRoute> all = new ArrayList<>(routes);
         all.add(route);
         return edit(spec -> spec.routes = List.copyOf(all));
     }
@@ -185,7 +185,7 @@ public final class CommandSpec {
 
     /** A client can execute it before it is authenticated. */
     public CommandSpec withoutLogin() {
-        return flagged(CommandFlag.NO_AUTH, CommandFlag.LOADING);
+        return flagged(RedisCommandFlag.NO_AUTH, RedisCommandFlag.LOADING);
     }
 
     /** Overrides the derived rate limit class. */
@@ -248,8 +248,8 @@ public final class CommandSpec {
         if (own != null) {
             return own;
         }
-        boolean onData = has(CommandFlag.READONLY) || has(CommandFlag.WRITE);
-        boolean onAnyName = names.isEmpty() && !keys.any() && !has(CommandFlag.FAST);
+        boolean onData = has(RedisCommandFlag.READONLY) || has(RedisCommandFlag.WRITE);
+        boolean onAnyName = names.isEmpty() && !keys.any() && !has(RedisCommandFlag.FAST);
         return onAnyName && (onData || permission == Permission.ADMIN)
                 ? RateLimitClass.EXPENSIVE
                 : RateLimitClass.GENERAL;
@@ -272,7 +272,7 @@ public final class CommandSpec {
 
     /** Whether it changes what is stored. */
     public boolean writes() {
-        return flags.contains(CommandFlag.WRITE) || permission == Permission.CONFIGURE;
+        return flags.contains(RedisCommandFlag.WRITE) || permission == Permission.CONFIGURE;
     }
 
     /**
@@ -282,7 +282,7 @@ public final class CommandSpec {
     public boolean needsData() {
         return flags.isEmpty()
                 ? domain != PermissionDomain.PUBSUB && domain != PermissionDomain.ADMIN
-                : !has(CommandFlag.LOADING) && !has(CommandFlag.STALE);
+                : !has(RedisCommandFlag.LOADING) && !has(RedisCommandFlag.STALE);
     }
 
     /** Arguments in the Redis protocol with the name; negative for at least that many. */
@@ -295,11 +295,11 @@ public final class CommandSpec {
         return keys;
     }
 
-    public Set<CommandFlag> flags() {
+    public Set<RedisCommandFlag> flags() {
         return Collections.unmodifiableSet(flags);
     }
 
-    public boolean has(CommandFlag flag) {
+    public boolean has(RedisCommandFlag flag) {
         return flags.contains(flag);
     }
 
@@ -309,10 +309,10 @@ public final class CommandSpec {
 
     /** Whether it can change something. Redis does not mark scripts as writes. */
     public boolean mayWrite() {
-        return writes() || (family == CommandFamily.SCRIPT && !has(CommandFlag.READONLY));
+        return writes() || (family == CommandFamily.SCRIPT && !has(RedisCommandFlag.READONLY));
     }
 
-    public List<Route> routes() {
+    public List<CommandRoute> routes() {
         return routes;
     }
 

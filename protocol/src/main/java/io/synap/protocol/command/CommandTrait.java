@@ -1,6 +1,6 @@
 package io.synap.protocol.command;
 
-/** A property of a command for which Redis has no {@link CommandFlag}. */
+/** A property of a command for which Redis has no {@link RedisCommandFlag}. */
 public enum CommandTrait {
     /** It is about everything in its domain: the client needs its permissions on all names. */
     ON_ALL_NAMES,

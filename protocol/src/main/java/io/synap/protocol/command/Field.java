@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** An argument of a command, or a member of its result. Immutable. It is required unless declared {@link #optional}. */
-public record Field(String name, JsonType type, String description, boolean required) implements FieldSource {
+public record Field(String name, JsonType type, String description, boolean required) implements FieldSchemaPart {
     public static Field field(String name, JsonType type, String description) {
         return new Field(name, type, description, true);
     }

@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The fields of a JSON object or a query string, for validation and documentation. Immutable. */
-public final class FieldSchema implements FieldSource, JsonType {
+public final class FieldSchema implements FieldSchemaPart, JsonType {
     public static final FieldSchema NONE = of();
 
     /** The undeclared names that a schema accepts. Each constant includes those before it. */
@@ -41,15 +41,15 @@ public final class FieldSchema implements FieldSource, JsonType {
     }
 
     /** The fields of all parts. Of those with the same name, the first counts. */
-    public static FieldSchema of(FieldSource... parts) {
+    public static FieldSchema of(FieldSchemaPart... parts) {
         return parts.length == 1 && parts[0] instanceof FieldSchema only ? only : type("", parts);
     }
 
     /** An object type with a name in the OpenAPI document. */
-    public static FieldSchema type(String typeName, FieldSource... parts) {
+    public static FieldSchema type(String typeName, FieldSchemaPart... parts) {
         List<Field> all = new ArrayList<>();
         Undeclared undeclared = Undeclared.NONE;
-        for (FieldSource part : parts) {
+        for (FieldSchemaPart part : parts) {
             all.addAll(part.fields());
             if (part instanceof FieldSchema schema && schema.undeclared.compareTo(undeclared) > 0) {
                 undeclared = schema.undeclared;
@@ -59,7 +59,7 @@ public final class FieldSchema implements FieldSource, JsonType {
     }
 
     /** The fields of all parts, none of them required. */
-    public static FieldSchema optional(FieldSource... parts) {
+    public static FieldSchema optional(FieldSchemaPart... parts) {
         return of(parts).map(Field::optional);
     }
 
@@ -68,7 +68,7 @@ public final class FieldSchema implements FieldSource, JsonType {
         return new FieldSchema(List.of(), Undeclared.NONE, "", Field.field("", type, description));
     }
 
-    public FieldSchema and(FieldSource... more) {
+    public FieldSchema and(FieldSchemaPart... more) {
         return of(this, of(more));
     }
 

@@ -76,9 +76,9 @@ public final class NativeBuffer {
             MemorySegment.copy(segment, 0, larger, 0, keep);
             segment = larger;
         } else {
-            long larger = NativeHeap.resize(0, size);
+            long larger = MallocAllocator.resize(0, size);
             RawMemory.copy(address, larger, keep);
-            use(larger, size, Cleaning.CLEANER.register(this, () -> NativeHeap.free(larger)));
+            use(larger, size, Cleaning.CLEANER.register(this, () -> MallocAllocator.free(larger)));
         }
     }
 

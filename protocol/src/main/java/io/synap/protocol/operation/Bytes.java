@@ -49,9 +49,9 @@ public final class Bytes {
         return Arrays.hashCode(content);
     }
 
-    /** As {@link NameFormatter} formats it. */
+    /** As {@link BinaryNameEscaper} formats it. */
     @Override
     public String toString() {
-        return NameFormatter.of(content);
+        return BinaryNameEscaper.of(content);
     }
 }

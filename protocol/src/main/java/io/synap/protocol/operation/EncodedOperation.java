@@ -16,7 +16,7 @@ import io.synap.protocol.memory.RawMemory;
  *  8  u32  value length    bytes
  * 12  i64  deadline        only with HAS_DEADLINE
  *     i64  argument        only with HAS_ARGUMENT
- *     36 B session         only with IN_SESSION: {@link SessionPrefix}
+ *     36 B session         only with IN_SESSION: {@link IdempotencyHeader}
  *     key
  *     value
  * </pre>
@@ -26,7 +26,7 @@ import io.synap.protocol.memory.RawMemory;
 public final class EncodedOperation {
     public static final int HEADER_BYTES = 12;
     /** The maximum length of header, deadline, argument and session. */
-    public static final int PREFIX_BYTES_MAX = HEADER_BYTES + 16 + SessionPrefix.BYTES;
+    public static final int PREFIX_BYTES_MAX = HEADER_BYTES + 16 + IdempotencyHeader.BYTES;
 
     public static final int KEY_BYTES_MAX = 0xffff;
 
@@ -97,7 +97,7 @@ public final class EncodedOperation {
         return HEADER_BYTES
                 + ((flags & OperationFlags.HAS_DEADLINE) != 0 ? 8 : 0)
                 + ((flags & OperationFlags.HAS_ARGUMENT) != 0 ? 8 : 0)
-                + ((flags & OperationFlags.IN_SESSION) != 0 ? SessionPrefix.BYTES : 0);
+                + ((flags & OperationFlags.IN_SESSION) != 0 ? IdempotencyHeader.BYTES : 0);
     }
 
     public static long key(long operation) {
@@ -152,6 +152,6 @@ public final class EncodedOperation {
                 && database(operation) < DATABASES
                 && valueLength(operation) >= 0
                 && prefixLength(flags(operation)) + (long) keyLength(operation) + valueLength(operation) == length
-                && (!has(operation, OperationFlags.IN_SESSION) || SessionPrefix.isValid(operation));
+                && (!has(operation, OperationFlags.IN_SESSION) || IdempotencyHeader.isValid(operation));
     }
 }

@@ -11,6 +11,6 @@ public sealed interface Operation
                 StreamOperation,
                 SharedGroupOperation,
                 TopicOperation,
-                RecordOperation,
-                SystemOperation,
+                SystemRecordOperation,
+                ShardControlOperation,
                 IdempotentOperation {}

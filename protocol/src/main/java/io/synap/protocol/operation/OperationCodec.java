@@ -27,7 +27,7 @@ public final class OperationCodec {
     public static int encodedLengthMax(Operation operation) {
         int body = switch (operation) {
             case IdempotentOperation within -> encodedLengthMax(within.operation());
-            case StreamOperation stream -> StreamCodec.lengthMax(stream);
+            case StreamOperation stream -> StreamOperationCodec.lengthMax(stream);
             case SharedGroupOperation group -> SharedGroupOperationCodec.lengthMax(group);
             case KvOperation.Set set -> set.key().length() + set.value().length();
             case KvOperation.Delete delete -> delete.key().length();
@@ -43,17 +43,18 @@ public final class OperationCodec {
             case KvOperation.Take take -> take.key().length() + Long.BYTES;
             case KvOperation.Flush ignored -> 0;
             case CollectionOperation change -> change.encoded().length();
-            case QueueOperation queue -> QueueCodec.lengthMax(queue);
+            case QueueOperation queue -> QueueOperationCodec.lengthMax(queue);
             case TopicOperation topic -> encoded(topic).length();
-            case RecordOperation.Put put -> put.name().length() + put.value().length();
-            case RecordOperation.Remove remove -> remove.name().length();
-            case SystemOperation.Advance advance ->
+            case SystemRecordOperation.Put put ->
+                put.name().length() + put.value().length();
+            case SystemRecordOperation.Remove remove -> remove.name().length();
+            case ShardControlOperation.Advance advance ->
                 advance.expired().stream().mapToInt(key -> 2 + key.length()).sum();
-            case SystemOperation.Skip ignored -> 0;
-            case SystemOperation.Remember kept -> kept.reply().length();
-            case SystemOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
-            case SystemOperation.Piece piece -> piece.bytes().length();
-            case SystemOperation.Load ignored -> 0;
+            case ShardControlOperation.Skip ignored -> 0;
+            case ShardControlOperation.Remember kept -> kept.reply().length();
+            case ShardControlOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
+            case ShardControlOperation.Piece piece -> piece.bytes().length();
+            case ShardControlOperation.Load ignored -> 0;
         };
         return EncodedOperation.PREFIX_BYTES_MAX + body;
     }
@@ -62,7 +63,7 @@ public final class OperationCodec {
     public static int encode(Operation operation, long target) {
         return switch (operation) {
             case IdempotentOperation within -> encode(within, target);
-            case StreamOperation stream -> StreamCodec.encode(stream, target);
+            case StreamOperation stream -> StreamOperationCodec.encode(stream, target);
             case SharedGroupOperation group -> SharedGroupOperationCodec.encode(group, target);
             case KvOperation.Set set -> encodeSet(set, target);
             case KvOperation.Delete delete -> encodeDelete(delete, target);
@@ -86,11 +87,11 @@ public final class OperationCodec {
             case KvOperation.Take take -> encodeTake(take, target);
             case KvOperation.Flush ignored -> put(target, OperationType.FLUSH, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
             case CollectionOperation change -> change.encoded().copyTo(target);
-            case QueueOperation queue -> QueueCodec.encode(queue, target);
+            case QueueOperation queue -> QueueOperationCodec.encode(queue, target);
             case TopicOperation topic -> encoded(topic).copyTo(target);
-            case RecordOperation.Put put ->
+            case SystemRecordOperation.Put put ->
                 put(target, OperationType.RECORD_PUT, HAS_ARGUMENT, put.name(), put.value(), 0, put.expectedVersion());
-            case RecordOperation.Remove remove ->
+            case SystemRecordOperation.Remove remove ->
                 put(
                         target,
                         OperationType.RECORD_REMOVE,
@@ -99,14 +100,15 @@ public final class OperationCodec {
                         Bytes.EMPTY,
                         0,
                         remove.expectedVersion());
-            case SystemOperation.Advance advance -> encodeAdvance(advance, target);
-            case SystemOperation.Skip ignored -> put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
-            case SystemOperation.Remember kept ->
+            case ShardControlOperation.Advance advance -> encodeAdvance(advance, target);
+            case ShardControlOperation.Skip ignored ->
+                put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
+            case ShardControlOperation.Remember kept ->
                 put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, kept.reply(), 0, kept.command());
-            case SystemOperation.Place place -> encode(place.placement(), target);
-            case SystemOperation.Piece piece ->
+            case ShardControlOperation.Place place -> encode(place.placement(), target);
+            case ShardControlOperation.Piece piece ->
                 put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, piece.bytes(), 0, 0);
-            case SystemOperation.Load load ->
+            case ShardControlOperation.Load load ->
                 put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
         };
     }
@@ -115,14 +117,14 @@ public final class OperationCodec {
     public static Operation decode(long operation) {
         Operation decoded = decodeItself(operation);
         return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
-                ? new IdempotentOperation(decoded, SessionPrefix.stamp(operation))
+                ? new IdempotentOperation(decoded, IdempotencyHeader.stamp(operation))
                 : decoded;
     }
 
     private static Operation decodeItself(long operation) {
         byte type = EncodedOperation.type(operation);
         if (OperationType.isOfQueues(type)) {
-            return QueueCodec.decode(operation);
+            return QueueOperationCodec.decode(operation);
         }
         if (type == OperationType.COLLECTION) {
             return CollectionOperation.decode(operation);
@@ -131,9 +133,9 @@ public final class OperationCodec {
             return SharedGroupOperationCodec.decode(operation);
         }
         if (OperationType.isOfStreams(type)) {
-            return StreamCodec.decode(operation);
+            return StreamOperationCodec.decode(operation);
         }
-        return OperationType.isOfTopics(type) ? TopicCodec.decode(operation) : decodePlain(operation);
+        return OperationType.isOfTopics(type) ? TopicOperationCodec.decode(operation) : decodePlain(operation);
     }
 
     /** Operations whose value is not a body of several fields. */
@@ -164,25 +166,25 @@ public final class OperationCodec {
             case OperationType.TAKE ->
                 new KvOperation.Take(key, argument, RawMemory.getLong(EncodedOperation.value(operation)));
             case OperationType.FLUSH -> new KvOperation.Flush();
-            case OperationType.ADVANCE -> new SystemOperation.Advance(argument, expired(operation));
-            case OperationType.SKIP -> new SystemOperation.Skip();
-            case OperationType.REMEMBER -> new SystemOperation.Remember(argument, value);
+            case OperationType.ADVANCE -> new ShardControlOperation.Advance(argument, expired(operation));
+            case OperationType.SKIP -> new ShardControlOperation.Skip();
+            case OperationType.REMEMBER -> new ShardControlOperation.Remember(argument, value);
             case OperationType.MOVE_PLACE ->
-                new SystemOperation.Place(placement(new OperationBodyReader().of(operation)));
-            case OperationType.MOVE_PIECE -> new SystemOperation.Piece(value);
-            case OperationType.MOVE_LOAD -> new SystemOperation.Load(argument);
-            case OperationType.RECORD_PUT -> new RecordOperation.Put(key, value, argument);
-            case OperationType.RECORD_REMOVE -> new RecordOperation.Remove(key, argument);
+                new ShardControlOperation.Place(placement(new OperationBodyReader().of(operation)));
+            case OperationType.MOVE_PIECE -> new ShardControlOperation.Piece(value);
+            case OperationType.MOVE_LOAD -> new ShardControlOperation.Load(argument);
+            case OperationType.RECORD_PUT -> new SystemRecordOperation.Put(key, value, argument);
+            case OperationType.RECORD_REMOVE -> new SystemRecordOperation.Remove(key, argument);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }
 
     private static int encode(IdempotentOperation within, long target) {
         // Written after its final place, so that only the part before the key has to be moved.
-        long itself = target + SessionPrefix.BYTES;
+        long itself = target + IdempotencyHeader.BYTES;
         var _ = encode(within.operation(), itself);
-        SessionRequestId stamp = within.stamp();
-        SessionPrefix.copy(
+        IdempotentRequestId stamp = within.stamp();
+        IdempotencyHeader.copy(
                 itself,
                 target,
                 stamp.session().high(),
@@ -209,7 +211,7 @@ public final class OperationCodec {
 
     private static OperationWriter encoded(TopicOperation operation) {
         OperationWriter writer = new OperationWriter();
-        var _ = TopicCodec.encode(operation, writer);
+        var _ = TopicOperationCodec.encode(operation, writer);
         return writer;
     }
 
@@ -242,7 +244,7 @@ public final class OperationCodec {
         return EncodedOperation.length(target);
     }
 
-    private static int encodeAdvance(SystemOperation.Advance advance, long target) {
+    private static int encodeAdvance(ShardControlOperation.Advance advance, long target) {
         OperationWriter writer = new OperationWriter();
         writer.begin(OperationType.ADVANCE, HAS_ARGUMENT, 0, 0, 0, advance.itemsMax());
         advance.expired().forEach(writer::putShortBytes);

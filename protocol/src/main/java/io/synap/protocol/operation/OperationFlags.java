@@ -23,7 +23,7 @@ public final class OperationFlags {
     /** DELETE: caused by the eviction policy, not by a client. */
     public static final int EVICTED = 1 << 9;
 
-    /** The operation belongs to a session, see {@link SessionPrefix}. */
+    /** The operation belongs to a session, see {@link IdempotencyHeader}. */
     public static final int IN_SESSION = 1 << 10;
 
     private OperationFlags() {}

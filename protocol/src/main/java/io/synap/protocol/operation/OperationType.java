@@ -28,7 +28,7 @@ public final class OperationType {
     /** Take from a rate limiter: the cost as argument, the capacity as an i64 value, both in nanoseconds. */
     public static final byte TAKE = 11;
 
-    /** Set where the shard is served, see {@link SystemOperation.Place}. */
+    /** Set where the shard is served, see {@link ShardControlOperation.Place}. */
     public static final byte MOVE_PLACE = 12;
 
     /** Keep the value as the next piece of a shard that arrives. */
@@ -68,7 +68,7 @@ public final class OperationType {
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
 
-    /** Keep the reply to a request of a session, see {@link SystemOperation.Remember}. */
+    /** Keep the reply to a request of a session, see {@link ShardControlOperation.Remember}. */
     public static final byte REMEMBER = 31;
 
     /** The first of the operations on rooms and their groups, see StreamOperation. */
@@ -142,7 +142,7 @@ public final class OperationType {
     public static final byte TOPIC_GROUP_RESET = 72;
     public static final byte TOPIC_RESUME_SESSIONS = 73;
 
-    /** The first of the operations on records, see {@link RecordOperation}. */
+    /** The first of the operations on records, see {@link SystemRecordOperation}. */
     public static final byte RECORD_FIRST = 74;
 
     public static final byte RECORD_PUT = RECORD_FIRST;

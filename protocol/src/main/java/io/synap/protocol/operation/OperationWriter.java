@@ -92,10 +92,10 @@ public final class OperationWriter {
         return this;
     }
 
-    /** Writes the start of an event's field, see {@link EventFields}; the value follows with {@link #putRaw}. */
+    /** Writes the start of an event's field, see {@link StreamEventFieldFormat}; the value follows with {@link #putRaw}. */
     public OperationWriter putFieldHead(int code, long name, int nameLength, int valueLength) {
-        long target = reserve((long) EventFields.FIELD_OVERHEAD_BYTES_MAX + nameLength);
-        used += EventFields.putHead(target, code, name, nameLength, valueLength) - target;
+        long target = reserve((long) StreamEventFieldFormat.FIELD_OVERHEAD_BYTES_MAX + nameLength);
+        used += StreamEventFieldFormat.putHead(target, code, name, nameLength, valueLength) - target;
         return this;
     }
 

@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * A change of a queue. Times are in milliseconds, relative to the time of the operation.
  *
- * <p>The encoded form has the queue's name as its key and a body as its value, see {@link QueueCodec}.
+ * <p>The encoded form has the queue's name as its key and a body as its value, see {@link QueueOperationCodec}.
  */
 public sealed interface QueueOperation extends Operation {
     /** The queue's name. */
@@ -31,7 +31,7 @@ public sealed interface QueueOperation extends Operation {
 
         /** The mode from the first byte of a CONFIGURE. */
         public static Mode ofCode(int code) {
-            return switch (code & ~QueueCodec.CONTINUES_IDS) {
+            return switch (code & ~QueueOperationCodec.CONTINUES_IDS) {
                 case 1 -> CREATE;
                 case 2 -> UPDATE;
                 default -> EITHER;
@@ -60,7 +60,7 @@ public sealed interface QueueOperation extends Operation {
 
         /** The scope from the first byte of a PURGE. */
         public static Scope ofCode(int code) {
-            return switch (code & ~QueueCodec.FORGETS_DEDUP) {
+            return switch (code & ~QueueOperationCodec.FORGETS_DEDUP) {
                 case 1 -> ALL;
                 case 2 -> DEAD;
                 default -> READY;
@@ -114,7 +114,7 @@ public sealed interface QueueOperation extends Operation {
 
     record Ack(Bytes queue, List<Receipt> receipts) implements QueueOperation {}
 
-    /** Nacks messages. The delay may be {@link QueueCodec#BACKOFF} or another special value from there. */
+    /** Nacks messages. The delay may be {@link QueueOperationCodec#BACKOFF} or another special value from there. */
     record Nack(Bytes queue, long delayMillis, Bytes error, List<Receipt> receipts) implements QueueOperation {}
 
     /** Makes messages dead letters. */

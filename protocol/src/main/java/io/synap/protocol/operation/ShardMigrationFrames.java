@@ -3,7 +3,7 @@ package io.synap.protocol.operation;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * The copy of a shard that moves to another group: frames, which are cut into {@link SystemOperation.Piece}s anywhere. Stateless.
+ * The copy of a shard that moves to another group: frames, which are cut into {@link ShardControlOperation.Piece}s anywhere. Stateless.
  *
  * <pre>
  *  0  i32  length of the content

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * ROOM_DELETE     nothing
  * ROOM_APPEND     u8 whether a missing room is created, trim, i32 number of events, events:
  *                 u8 id (EventId.Kind); EXPLICIT: i64 millis, i64 number; PARTIAL and CLOCK: i64 millis;
- *                 i32 number of fields, bytes: the fields, see {@link EventFields}
+ *                 i32 number of fields, bytes: the fields, see {@link StreamEventFieldFormat}
  * ROOM_TRIM       trim
  * ROOM_REMOVE     i32 number of ids, ids: i64 millis, i64 number
  * ROOM_SET_ID     i64 millis, i64 number, i64 entriesAdded (-1: unchanged), i64 and i64 the greatest removed
@@ -95,7 +95,7 @@ public sealed interface StreamOperation extends Operation {
     /**
      * Name and value of a field of an event.
      *
-     * @param text whether the value was sent as a string, see {@link EventFields#DATA_TEXT}
+     * @param text whether the value was sent as a string, see {@link StreamEventFieldFormat#DATA_TEXT}
      */
     record Field(Bytes name, Bytes value, boolean text) {
         public Field(Bytes name, Bytes value) {

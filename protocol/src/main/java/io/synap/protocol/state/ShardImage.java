@@ -16,7 +16,7 @@ public interface ShardImage extends AutoCloseable {
     /**
      * Passes the next slice to the sink; false when the image is complete.
      *
-     * @throws ImageOverrunException if the shard changed faster than the image was read; the image is unusable then
+     * @throws ShardImageOverrunException if the shard changed faster than the image was read; the image is unusable then
      */
     boolean next(Sink sink) throws IOException;
 

@@ -10,26 +10,27 @@ import java.util.List;
 
 /** The arguments and results that several types of collections share. Immutable. */
 final class CommonCollectionFields {
-    static final Argument KEY = FieldType.KEY.named("key", "The key.");
-    static final Argument VALUE = FieldType.VALUE.named(
+    static final Argument KEY = RespArgumentType.KEY.named("key", "The key.");
+    static final Argument VALUE = RespArgumentType.VALUE.named(
             "value", "The value. A string is stored as its text, other JSON as compact JSON text.");
-    static final Argument INCREMENT = FieldType.NUMBER.named("increment", "The number to add.");
-    static final Argument COUNT = FieldType.COUNT.named("count", "How many to return; at most limits.scan_count_max.");
-    static final Argument CURSOR = FieldType.TEXT.named("cursor", "The cursor of the previous page.");
-    static final Argument PATTERN = FieldType.TEXT.named("pattern", "Only names that match this glob.");
-    static final Argument LIMIT = FieldType.COUNT.named("limit", "About how many items the page has.");
+    static final Argument INCREMENT = RespArgumentType.NUMBER.named("increment", "The number to add.");
+    static final Argument COUNT =
+            RespArgumentType.COUNT.named("count", "How many to return; at most limits.scan_count_max.");
+    static final Argument CURSOR = RespArgumentType.TEXT.named("cursor", "The cursor of the previous page.");
+    static final Argument PATTERN = RespArgumentType.TEXT.named("pattern", "Only names that match this glob.");
+    static final Argument LIMIT = RespArgumentType.COUNT.named("limit", "About how many items the page has.");
     static final Argument START =
-            FieldType.INTEGER.named("start", "The first position; a negative number counts from the end.");
+            RespArgumentType.INTEGER.named("start", "The first position; a negative number counts from the end.");
     static final Argument STOP =
-            FieldType.INTEGER.named("stop", "The last position; a negative number counts from the end.");
-    static final Argument SOURCE = FieldType.KEY.named("source", "The key to take from.");
-    static final Argument DESTINATION = FieldType.KEY.named("destination", "The key to write.");
-    static final Argument KEYS = FieldType.KEYS.named("keys", "The keys; at most limits.command_batch_max.");
-    static final Argument MEMBERS = FieldType.VALUES.named("members", "The members.");
-    static final Argument MEMBER = FieldType.VALUE.named("member", "The member.");
-    static final Argument NX = FieldType.FLAG.named("nx", "Only those that are absent.");
-    static final Argument XX = FieldType.FLAG.named("xx", "Only those that exist.");
-    static final Argument CH = FieldType.FLAG.named("ch", "Also count those that were changed.");
+            RespArgumentType.INTEGER.named("stop", "The last position; a negative number counts from the end.");
+    static final Argument SOURCE = RespArgumentType.KEY.named("source", "The key to take from.");
+    static final Argument DESTINATION = RespArgumentType.KEY.named("destination", "The key to write.");
+    static final Argument KEYS = RespArgumentType.KEYS.named("keys", "The keys; at most limits.command_batch_max.");
+    static final Argument MEMBERS = RespArgumentType.VALUES.named("members", "The members.");
+    static final Argument MEMBER = RespArgumentType.VALUE.named("member", "The member.");
+    static final Argument NX = RespArgumentType.FLAG.named("nx", "Only those that are absent.");
+    static final Argument XX = RespArgumentType.FLAG.named("xx", "Only those that exist.");
+    static final Argument CH = RespArgumentType.FLAG.named("ch", "Also count those that were changed.");
 
     static final List<Part> SCAN_OPTIONS =
             List.of(CURSOR.orElse("0"), option("MATCH", PATTERN), word("COUNT"), LIMIT.orElse("100"));

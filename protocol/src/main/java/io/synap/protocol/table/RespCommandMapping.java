@@ -1,11 +1,11 @@
 package io.synap.protocol.table;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.FieldSource;
+import io.synap.protocol.command.FieldSchemaPart;
 import io.synap.protocol.command.JsonType;
-import io.synap.protocol.command.Route;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +41,7 @@ public record RespCommandMapping(
      * @param names its name, and then its aliases
      * @param otherwise its default; empty for none
      */
-    public record Argument(Field field, FieldType type, List<String> names, String otherwise) implements Part {
+    public record Argument(Field field, RespArgumentType type, List<String> names, String otherwise) implements Part {
         Argument orElse(String value) {
             return new Argument(field.optional(), type, names, value);
         }
@@ -55,31 +55,31 @@ public record RespCommandMapping(
         }
 
         public boolean required() {
-            return field.required() && type != FieldType.FLAG;
+            return field.required() && type != RespArgumentType.FLAG;
         }
 
-        /** Values of a {@link FieldType#WORD}. */
+        /** Values of a {@link RespArgumentType#WORD}. */
         public List<String> words() {
             return field.choices();
         }
 
         /** The field, and those that can stand beside it or in its place. */
-        private FieldSource forms() {
-            FieldSource all = required() ? field : field.optional();
+        private FieldSchemaPart forms() {
+            FieldSchemaPart all = required() ? field : field.optional();
             if (names.size() > 1) {
                 all = FieldSchema.optional(
                         all,
-                        type == FieldType.WORD
+                        type == RespArgumentType.WORD
                                 ? Field.flag(
                                         names.getLast(),
                                         "The same as " + field + ": true for " + words().getFirst() + ".")
                                 : field.named(names.getLast()));
             }
-            if (type == FieldType.VALUE && name().equals("value")) {
+            if (type == RespArgumentType.VALUE && name().equals("value")) {
                 return FieldSchema.optional(
                         all, Field.string("value_base64", "The value as base64, in place of value."));
             }
-            return type == FieldType.SCORED
+            return type == RespArgumentType.SCORED
                     ? FieldSchema.optional(all, Field.array("scores", JsonType.ANY, "The score of each member."))
                     : all;
         }
@@ -100,7 +100,7 @@ public record RespCommandMapping(
             return field.name();
         }
 
-        private FieldSource forms() {
+        private FieldSchemaPart forms() {
             if (name().isEmpty()) {
                 return FieldSchema.ofValue(field.type(), field.description());
             }
@@ -121,7 +121,7 @@ public record RespCommandMapping(
     }
 
     /** A route, and the mapping with that route's result. */
-    public record Endpoint(Route route, RespCommandMapping mapping) {}
+    public record Endpoint(CommandRoute route, RespCommandMapping mapping) {}
 
     static RespCommandMapping mapping(String name, String redisName, Part... arguments) {
         List<Part> step = new ArrayList<>(List.of(arguments));
@@ -150,7 +150,7 @@ public record RespCommandMapping(
 
     /** Repeats an argument in the result. */
     static Result echo(Argument argument) {
-        return argument.type() == FieldType.KEY
+        return argument.type() == RespArgumentType.KEY
                 ? RespReplyConversion.GIVEN.named(
                         argument.name(), "The key; an object with value_base64 if it is not UTF-8.")
                 : new Result(argument.field(), RespReplyConversion.GIVEN, -1);
@@ -177,10 +177,10 @@ public record RespCommandMapping(
     }
 
     /** Adds a route, with a result of its own if one is given. It follows {@link #answers}. */
-    RespCommandMapping at(Route route, Result... members) {
+    RespCommandMapping at(CommandRoute route, Result... members) {
         RespCommandMapping own = members.length == 0 ? this : answers(members);
-        Route described = members.length == 0 ? route : route.answers(own.response());
-        if (route.body() == Route.Body.NONE) {
+        CommandRoute described = members.length == 0 ? route : route.answers(own.response());
+        if (route.body() == CommandRoute.Body.NONE) {
             // A query has no lists.
             described = described.query(request()
                     .without(field -> field.type() instanceof JsonType.ArrayOf
@@ -213,14 +213,14 @@ public record RespCommandMapping(
     }
 
     public FieldSchema request() {
-        FieldSchema all = FieldSchema.of(fields().stream().map(Argument::forms).toArray(FieldSource[]::new));
+        FieldSchema all = FieldSchema.of(fields().stream().map(Argument::forms).toArray(FieldSchemaPart[]::new));
         boolean blocks =
                 steps.getFirst().getLast() instanceof Word last && last.text().equals(TIMEOUT.text());
-        return blocks ? all.and(CommonFields.WAIT_MS.optional()) : all;
+        return blocks ? all.and(CommonCommandFields.WAIT_MS.optional()) : all;
     }
 
     public FieldSchema response() {
-        return FieldSchema.of(results.stream().map(Result::forms).toArray(FieldSource[]::new));
+        return FieldSchema.of(results.stream().map(Result::forms).toArray(FieldSchemaPart[]::new));
     }
 
     private static void collect(List<Part> parts, Map<String, Argument> fields) {

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 /** The named commands of collections, bitmaps, HyperLogLog, geo and scripts. Immutable. */
 public final class RespCommandMappings {
     public static final List<RespCommandMapping> ALL = Stream.of(
-                    HashMappings.ALL,
-                    ListMappings.ALL,
-                    SetMappings.ALL,
-                    SortedSetMappings.ALL,
-                    BitmapMappings.ALL,
-                    GeoMappings.ALL,
-                    ScriptMappings.ALL)
+                    HashRespMappings.ALL,
+                    ListRespMappings.ALL,
+                    SetRespMappings.ALL,
+                    SortedSetRespMappings.ALL,
+                    BitmapRespMappings.ALL,
+                    GeoRespMappings.ALL,
+                    ScriptRespMappings.ALL)
             .flatMap(List::stream)
             .flatMap(RespCommandMapping::perName)
             .toList();

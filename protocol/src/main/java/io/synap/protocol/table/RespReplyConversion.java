@@ -8,7 +8,7 @@ import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Result;
@@ -47,7 +47,7 @@ public enum RespReplyConversion {
     /** A list of {@code {member, score}}. */
     SCORED(arrayOf(ANY)),
     /** {@code {limit, cursor}}; the cursor is null after the last page. */
-    PAGE(CommonFields.PAGE),
+    PAGE(CommonCommandFields.PAGE),
     /** A list of {@code {lon, lat}} or null. */
     POINTS(arrayOf(ANY)),
     /** A list of {@code {member, distance, hash, coord}}. */

@@ -14,7 +14,7 @@ class CommandGroupTest {
     void viewsShareTheListButNotTheirDefaults() {
         CommandSpec push = all.each(command -> command.takes(QUEUE))
                 .write("queue.push", "")
-                .takes(CommonFields.LIMIT);
+                .takes(CommonCommandFields.LIMIT);
         CommandSpec list = all.read("queue.list", "");
 
         assertThat(CommandGroup.commandsOf(all)).containsExactly(push, list);
@@ -28,7 +28,7 @@ class CommandGroupTest {
         CommandSpec list = CommandGroup.commandsOf(all).getFirst();
 
         assertThatThrownBy(list::withoutLogin).isInstanceOf(IllegalStateException.class);
-        assertThat(list.renamed("queue.open").withoutLogin().flags()).contains(CommandFlag.NO_AUTH);
-        assertThat(list.flags()).containsExactly(CommandFlag.READONLY);
+        assertThat(list.renamed("queue.open").withoutLogin().flags()).contains(RedisCommandFlag.NO_AUTH);
+        assertThat(list.flags()).containsExactly(RedisCommandFlag.READONLY);
     }
 }

@@ -8,11 +8,11 @@ import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.doctor.RepairPlan;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.log.LogFiles;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.raft.FeatureLevelFile;
-import io.synap.replication.segment.LiveSegment;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.segment.LiveWalSegment;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -41,20 +41,20 @@ final class BackupCopyJob {
     }
 
     /** Copies snapshots and log segments; the log is copied up to {@code end}. */
-    BackupReport run(StorageManifest manifest, List<Long> segments, LogPosition end) throws IOException {
+    BackupReport run(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         copy(manifest, segments, end);
         return finish(manifest);
     }
 
     /** The first step of {@link #run}. */
-    void copy(StorageManifest manifest, List<Long> segments, LogPosition end) throws IOException {
+    void copy(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         begin();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
             copy(snapshot.fileName(), Long.MAX_VALUE);
         }
         for (long number : segments) {
             if (number <= end.segment()) {
-                String name = SegmentNames.path(source, number).getFileName().toString();
+                String name = WalSegmentNames.path(source, number).getFileName().toString();
                 copy(name, number == end.segment() ? end.offset() : Long.MAX_VALUE);
             }
         }
@@ -67,11 +67,11 @@ final class BackupCopyJob {
 
     /** Counts the segments after this one, which the caller has added to the copy. */
     void countAfter(long segment) throws IOException {
-        List<LiveSegment> added = LogFiles.starts(files, target).stream()
+        List<LiveWalSegment> added = WalFiles.starts(files, target).stream()
                 .filter(each -> each.number() > segment)
                 .toList();
         count += added.size();
-        bytes += LogFiles.bytes(files, target, added);
+        bytes += WalFiles.bytes(files, target, added);
     }
 
     /** The last step of {@link #run}: writes the manifest, and verifies the copy. */
@@ -122,7 +122,7 @@ final class BackupCopyJob {
     }
 
     private static boolean isCopied(String name) {
-        return SegmentNames.isSegment(name)
+        return WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name)
                 || EXTRA_FILES.contains(name)
                 || name.startsWith(ManifestFile.NAME);

@@ -1,11 +1,11 @@
 package io.synap.replication.backup;
 
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
 import java.util.List;
 
 /** The result of a backup or a restore, after verification. */
-public record BackupReport(Path target, SequenceVector sequences, int files, long bytes, List<String> warnings) {
+public record BackupReport(Path target, ShardSequenceVector sequences, int files, long bytes, List<String> warnings) {
     /** Begins the line of a warning. */
     public static final String WARNING = "warning: ";
 

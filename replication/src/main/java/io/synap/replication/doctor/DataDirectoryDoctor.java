@@ -3,11 +3,11 @@ package io.synap.replication.doctor;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.log.LogFiles;
-import io.synap.replication.log.LogOptions;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -75,9 +75,9 @@ public final class DataDirectoryDoctor {
     }
 
     private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> before) throws IOException {
-        HistoryId id = HistoryId.random(random);
+        ReplicationHistoryId id = ReplicationHistoryId.random(random);
         StorageManifest known = before.isPresent() ? before.get() : rebuilt(directory, plan);
-        long next = SegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
+        long next = WalSegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
         quarantine(directory, plan);
         boolean logKept = plan.firstSegment() >= 0;
         ManifestFile.write(
@@ -89,7 +89,7 @@ public final class DataDirectoryDoctor {
         if (!logKept) {
             // Without a log after the base an empty log is created. This follows the manifest, which must contain its
             // history.
-            LogFiles.open(files, directory, LogOptions.empty(), id, next, List.of(), plan.kept(), clock, random)
+            WalFiles.open(files, directory, WalOptions.empty(), id, next, List.of(), plan.kept(), clock, random)
                     .close();
         }
     }
@@ -102,12 +102,12 @@ public final class DataDirectoryDoctor {
                 files.rename(directory.resolve(name), aside.resolve(name));
             }
         }
-        for (long number : SegmentNames.list(files, directory)) {
-            Path path = SegmentNames.path(directory, number);
+        for (long number : WalSegmentNames.list(files, directory)) {
+            Path path = WalSegmentNames.path(directory, number);
             Path target = aside.resolve(path.getFileName());
             if (number == plan.end().segment() && plan.firstSegment() >= 0) {
                 FileCopy.copy(files, path, target, Long.MAX_VALUE);
-                LogFiles.truncate(files, directory, plan.end());
+                WalFiles.truncate(files, directory, plan.end());
             } else if (plan.firstSegment() < 0
                     || number < plan.firstSegment()
                     || number > plan.end().segment()) {
@@ -135,15 +135,15 @@ public final class DataDirectoryDoctor {
 
     /** Creates a manifest from the histories in the kept segments and snapshot. */
     private StorageManifest rebuilt(Path directory, RepairPlan plan) throws IOException {
-        LinkedHashSet<HistoryId> ids = new LinkedHashSet<>();
+        LinkedHashSet<ReplicationHistoryId> ids = new LinkedHashSet<>();
         plan.base().ifPresent(info -> ids.add(info.history()));
-        for (long number : SegmentNames.list(files, directory)) {
+        for (long number : WalSegmentNames.list(files, directory)) {
             if (number >= plan.firstSegment() && number <= plan.end().segment()) {
-                ids.add(LogFiles.historyOf(files, directory, number));
+                ids.add(WalFiles.historyOf(files, directory, number));
             }
         }
         if (ids.isEmpty()) {
-            ids.add(HistoryId.random(random));
+            ids.add(ReplicationHistoryId.random(random));
         }
         ReplicationHistory.Origin unknown = new ReplicationHistory.Origin.Initial();
         return new StorageManifest(

@@ -3,16 +3,16 @@ package io.synap.replication.doctor;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogCorruption;
-import io.synap.replication.log.LogEnding;
-import io.synap.replication.log.LogFiles;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.LogScanResult;
-import io.synap.replication.log.LogScanner;
-import io.synap.replication.segment.LiveSegment;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalCorruption;
+import io.synap.replication.log.WalEndState;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalScanResult;
+import io.synap.replication.log.WalScanner;
+import io.synap.replication.segment.LiveWalSegment;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -34,7 +34,7 @@ final class IntegrityChecker {
     private final List<IntegrityFinding> findings = new ArrayList<>();
     private final List<SnapshotInfo> whole = new ArrayList<>();
     private Optional<StorageManifest> manifest = Optional.empty();
-    private SequenceVector farthest = SequenceVector.ZERO;
+    private ShardSequenceVector farthest = ShardSequenceVector.ZERO;
 
     IntegrityChecker(FileStore files, Path directory) {
         this.files = files;
@@ -44,7 +44,7 @@ final class IntegrityChecker {
     IntegrityReport examine() throws IOException {
         examineManifest();
         examineSnapshots();
-        List<Long> numbers = SegmentNames.list(files, directory);
+        List<Long> numbers = WalSegmentNames.list(files, directory);
         examineLog(numbers);
         return new IntegrityReport(List.copyOf(findings), plan(numbers));
     }
@@ -111,27 +111,28 @@ final class IntegrityChecker {
     }
 
     private void examineLog(List<Long> numbers) throws IOException {
-        LogScanResult scan = scan(numbers);
+        WalScanResult scan = scan(numbers);
         farthest = farthest.max(scan.sequences());
         switch (scan.ending()) {
-            case LogEnding.Empty ignored -> add(Severity.NOTE, "the log is empty");
-            case LogEnding.Closed ignored ->
+            case WalEndState.Empty ignored -> add(Severity.NOTE, "the log is empty");
+            case WalEndState.Closed ignored ->
                 add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(size(scan)));
-            case LogEnding.Unclosed ignored ->
+            case WalEndState.Unclosed ignored ->
                 add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(size(scan)));
-            case LogEnding.Torn torn ->
+            case WalEndState.Torn torn ->
                 add(
                         Severity.WARNING,
                         "%s; %s; this part was not durable yet, and the next start removes it"
                                 .formatted(torn.damage().describe(), extent(torn.damage())));
-            case LogEnding.Broken broken ->
+            case WalEndState.Broken broken ->
                 add(
                         Severity.DAMAGE,
                         "%s; %s; this part was already durable"
                                 .formatted(broken.damage().describe(), extent(broken.damage())));
         }
         examineReach(numbers, scan);
-        Optional<HistoryId> unknownHistory = manifest.flatMap(known -> known.unknownHistory(scan.histories()));
+        Optional<ReplicationHistoryId> unknownHistory =
+                manifest.flatMap(known -> known.unknownHistory(scan.histories()));
         if (unknownHistory.isPresent()) {
             add(
                     Severity.DAMAGE,
@@ -142,35 +143,35 @@ final class IntegrityChecker {
     }
 
     /** Checks whether the log starts and ends where manifest and snapshots require it. */
-    private void examineReach(List<Long> numbers, LogScanResult scan) throws IOException {
+    private void examineReach(List<Long> numbers, WalScanResult scan) throws IOException {
         long atLeast = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
-        if (scan.end().segment() < atLeast && !(scan.ending() instanceof LogEnding.Broken)) {
-            add(Severity.DAMAGE, SegmentNames.path(directory, atLeast) + ", which was in use, is missing or empty");
+        if (scan.end().segment() < atLeast && !(scan.ending() instanceof WalEndState.Broken)) {
+            add(Severity.DAMAGE, WalSegmentNames.path(directory, atLeast) + ", which was in use, is missing or empty");
         }
         if (numbers.isEmpty()) {
             return;
         }
-        List<LiveSegment> starts = LogFiles.starts(files, directory);
-        List<SequenceVector> bases = new ArrayList<>();
+        List<LiveWalSegment> starts = WalFiles.starts(files, directory);
+        List<ShardSequenceVector> bases = new ArrayList<>();
         whole.forEach(info -> bases.add(info.sequences()));
         if (bases.isEmpty()) {
-            bases.add(SequenceVector.ZERO);
+            bases.add(ShardSequenceVector.ZERO);
         }
-        for (SequenceVector base : bases) {
-            if (atLeast > 0 && LogFiles.firstNeeded(starts, base) < 0) {
+        for (ShardSequenceVector base : bases) {
+            if (atLeast > 0 && WalFiles.firstNeeded(starts, base) < 0) {
                 add(Severity.DAMAGE, "the log starts after the end of the snapshots");
-            } else if (!base.isWithin(scan.sequences()) && !(scan.ending() instanceof LogEnding.Broken)) {
+            } else if (!base.isWithin(scan.sequences()) && !(scan.ending() instanceof WalEndState.Broken)) {
                 add(Severity.DAMAGE, "the log ends before the end of a snapshot");
             }
         }
     }
 
-    private static String size(LogScanResult scan) {
+    private static String size(WalScanResult scan) {
         return "%d operations in %d segments"
                 .formatted(scan.operations(), scan.segments().size());
     }
 
-    private String extent(LogCorruption damage) {
+    private String extent(WalCorruption damage) {
         farthest = farthest.max(damage.farthest());
         String bytes = "%d bytes follow".formatted(damage.bytesBehind());
         return damage.readable()
@@ -180,15 +181,15 @@ final class IntegrityChecker {
                 : bytes;
     }
 
-    private LogScanResult scan(List<Long> numbers) throws IOException {
-        return new LogScanner(files, directory, (shard, sequence, time, operation) -> {}).scan(numbers);
+    private WalScanResult scan(List<Long> numbers) throws IOException {
+        return new WalScanner(files, directory, (shard, sequence, time, operation) -> {}).scan(numbers);
     }
 
     /**
      * Tries every snapshot as the base, and also an empty state, and chooses the one that keeps the most operations.
      */
     private RepairPlan plan(List<Long> numbers) throws IOException {
-        List<LiveSegment> starts = LogFiles.starts(files, directory);
+        List<LiveWalSegment> starts = WalFiles.starts(files, directory);
         List<RepairPlan> plans = new ArrayList<>();
         for (SnapshotInfo info : whole) {
             plans.add(planFrom(Optional.of(info), starts, numbers));
@@ -198,17 +199,17 @@ final class IntegrityChecker {
                 plans, Comparator.comparingLong(plan -> plan.kept().total()));
     }
 
-    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveSegment> starts, List<Long> numbers)
+    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> numbers)
             throws IOException {
-        SequenceVector from = base.map(SnapshotInfo::sequences).orElse(SequenceVector.ZERO);
-        long first = LogFiles.firstNeeded(starts, from);
+        ShardSequenceVector from = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
+        long first = WalFiles.firstNeeded(starts, from);
         if (first >= 0) {
-            LogScanResult scan =
+            WalScanResult scan =
                     scan(numbers.stream().filter(number -> number >= first).toList());
             if (from.isWithin(scan.sequences())) {
                 return new RepairPlan(base, first, scan.end(), scan.sequences(), farthest, true);
             }
         }
-        return new RepairPlan(base, -1, LogPosition.START, from, farthest, false);
+        return new RepairPlan(base, -1, WalPosition.START, from, farthest, false);
     }
 }

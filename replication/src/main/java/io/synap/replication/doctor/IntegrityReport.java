@@ -2,7 +2,7 @@ package io.synap.replication.doctor;
 
 import io.synap.protocol.HashSlots;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.util.List;
 
 /** The problems found in a data directory, and what a repair would do. Immutable. */
@@ -49,7 +49,7 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                 .toString();
     }
 
-    private static String perShard(SequenceVector kept, SequenceVector farthest) {
+    private static String perShard(ShardSequenceVector kept, ShardSequenceVector farthest) {
         StringBuilder text = new StringBuilder();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             long lost = farthest.get(shard) - kept.get(shard);

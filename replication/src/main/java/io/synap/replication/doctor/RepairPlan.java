@@ -1,7 +1,7 @@
 package io.synap.replication.doctor;
 
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.util.Optional;
 
@@ -19,9 +19,9 @@ import java.util.Optional;
 public record RepairPlan(
         Optional<SnapshotInfo> base,
         long firstSegment,
-        LogPosition end,
-        SequenceVector kept,
-        SequenceVector farthest,
+        WalPosition end,
+        ShardSequenceVector kept,
+        ShardSequenceVector farthest,
         boolean wholeLog) {
     /** The number of known operations that would be lost. */
     public long lost() {

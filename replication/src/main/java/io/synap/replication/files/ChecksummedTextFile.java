@@ -25,7 +25,7 @@ public final class ChecksummedTextFile {
         if (files.exists(aside)) {
             files.delete(aside);
         }
-        try (StoredFile file = files.create(aside);
+        try (FileHandle file = files.create(aside);
                 FileIoBuffer buffer = new FileIoBuffer(content.length)) {
             RawMemory.copy(content, 0, buffer.address(), content.length);
             file.write(0, buffer.address(), content.length);
@@ -42,7 +42,7 @@ public final class ChecksummedTextFile {
      */
     public static String read(FileStore files, Path path) throws IOException {
         byte[] content;
-        try (StoredFile file = files.openForReading(path)) {
+        try (FileHandle file = files.openForReading(path)) {
             long size = file.size();
             if (size > BYTES_MAX) {
                 throw new CorruptDataException(path, 0, "the file is too large for this type of file");

@@ -28,21 +28,21 @@ public final class DiskFileStore implements FileStore {
     private static final Logger LOG = LoggerFactory.getLogger(DiskFileStore.class);
 
     @Override
-    public StoredFile create(Path file) throws IOException {
-        return new DiskFile(
+    public FileHandle create(Path file) throws IOException {
+        return new DiskFileHandle(
                 file,
                 FileChannel.open(
                         file, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
     @Override
-    public StoredFile open(Path file) throws IOException {
-        return new DiskFile(file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
+    public FileHandle open(Path file) throws IOException {
+        return new DiskFileHandle(file, FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
     @Override
-    public StoredFile openForReading(Path file) throws IOException {
-        return new DiskFile(file, FileChannel.open(file, StandardOpenOption.READ));
+    public FileHandle openForReading(Path file) throws IOException {
+        return new DiskFileHandle(file, FileChannel.open(file, StandardOpenOption.READ));
     }
 
     @Override
@@ -111,7 +111,7 @@ public final class DiskFileStore implements FileStore {
     @Override
     public Closeable watch(Path directory, Runnable action) {
         try {
-            return new DirectoryWatch(directory, action);
+            return new DirectoryRemovalWatcher(directory, action);
         } catch (IOException e) {
             LOG.warn(
                     "{} cannot be watched ({}); if it is deleted, this is noticed at the next fsync",
@@ -129,10 +129,10 @@ public final class DiskFileStore implements FileStore {
     @Override
     public Closeable lock(Path file) throws IOException {
         Path directory = file.toAbsolutePath().getParent();
-        int descriptor = directory == null ? NativeCalls.UNSUPPORTED : NativeCalls.open(directory);
-        Closeable outer = descriptor == NativeCalls.UNSUPPORTED ? () -> {} : () -> NativeCalls.close(descriptor);
+        int descriptor = directory == null ? FileSyscalls.UNSUPPORTED : FileSyscalls.open(directory);
+        Closeable outer = descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
         try {
-            if (descriptor != NativeCalls.UNSUPPORTED && NativeCalls.isLockedByAnother(descriptor)) {
+            if (descriptor != FileSyscalls.UNSUPPORTED && FileSyscalls.isLockedByAnother(descriptor)) {
                 throw new FileLockedException(directory + " is locked by another process, or by this one");
             }
             FileChannel inner = lockFile(file);

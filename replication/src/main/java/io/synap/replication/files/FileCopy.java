@@ -11,20 +11,20 @@ public final class FileCopy {
 
     /** Copies at most this many bytes to a new file and syncs it; returns the number of bytes. */
     public static long copy(FileStore files, Path from, Path to, long bytesMax) throws IOException {
-        try (StoredFile source = files.openForReading(from);
-                StoredFile target = files.create(to)) {
+        try (FileHandle source = files.openForReading(from);
+                FileHandle target = files.create(to)) {
             return copy(from, source, target, bytesMax);
         }
     }
 
     /** Writes the first bytes of a file again in place, and syncs them. */
     public static void rewrite(FileStore files, Path path, long bytesMax) throws IOException {
-        try (StoredFile file = files.open(path)) {
+        try (FileHandle file = files.open(path)) {
             copy(path, file, file, bytesMax);
         }
     }
 
-    private static long copy(Path from, StoredFile source, StoredFile target, long bytesMax) throws IOException {
+    private static long copy(Path from, FileHandle source, FileHandle target, long bytesMax) throws IOException {
         try (FileIoBuffer buffer = new FileIoBuffer(PIECE_BYTES)) {
             long bytes = Math.min(source.size(), bytesMax);
             for (long done = 0; done < bytes; ) {

@@ -15,7 +15,7 @@ public final class FileErrors {
     private static final int QUOTA_EXCEEDED = 122;
     private static final int READ_ONLY = 30;
 
-    private static final MethodHandle STRERROR = NativeCalls.link(
+    private static final MethodHandle STRERROR = FileSyscalls.link(
                     "strerror", FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT))
             .orElseThrow();
 
@@ -50,7 +50,7 @@ public final class FileErrors {
     static String message(int error) {
         try {
             MemorySegment text = (MemorySegment) STRERROR.invokeExact(error);
-            return text.reinterpret(1024).getString(0, NativeCalls.NAMES);
+            return text.reinterpret(1024).getString(0, FileSyscalls.NAMES);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }

@@ -1,18 +1,18 @@
 package io.synap.replication.files;
 
-import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.RawMemory;
 
 /** A growable range of native memory for file I/O, initially zero, with its checksum. It must be closed. Confined to one thread at a time. */
 public final class FileIoBuffer implements AutoCloseable {
     private long address;
     private long bytes;
-    private Checksum checksum;
+    private Crc32cChecksum checksum;
 
     public FileIoBuffer(long bytes) {
-        this.address = NativeHeap.allocate(bytes);
+        this.address = MallocAllocator.allocate(bytes);
         this.bytes = bytes;
-        this.checksum = new Checksum(address, bytes);
+        this.checksum = new Crc32cChecksum(address, bytes);
     }
 
     public long address() {
@@ -24,7 +24,7 @@ public final class FileIoBuffer implements AutoCloseable {
     }
 
     /** A checksum whose window is this memory. It must be created again after the buffer grows. */
-    public Checksum checksum() {
+    public Crc32cChecksum checksum() {
         return checksum;
     }
 
@@ -33,19 +33,19 @@ public final class FileIoBuffer implements AutoCloseable {
         if (wanted <= bytes) {
             return;
         }
-        long larger = NativeHeap.allocate(wanted);
+        long larger = MallocAllocator.allocate(wanted);
         RawMemory.copy(address, larger, keep);
-        NativeHeap.free(address);
+        MallocAllocator.free(address);
         address = larger;
         bytes = wanted;
-        checksum = new Checksum(larger, wanted);
+        checksum = new Crc32cChecksum(larger, wanted);
     }
 
     /** Frees the memory. Closing it again has no effect. */
     @Override
     public void close() {
         if (bytes != 0) {
-            NativeHeap.free(address);
+            MallocAllocator.free(address);
             bytes = 0;
         }
     }

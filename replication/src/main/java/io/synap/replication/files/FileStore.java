@@ -8,18 +8,18 @@ import java.util.List;
 /**
  * The functions of the file system that durable storage needs. Thread-safe.
  *
- * <p>Data is durable only after it was synced: a file's content by {@link StoredFile#sync}, its existence and name by
+ * <p>Data is durable only after it was synced: a file's content by {@link FileHandle#sync}, its existence and name by
  * {@link #syncDirectory}.
  */
 public interface FileStore {
     /** Creates a new file for reading and writing. */
-    StoredFile create(Path file) throws IOException;
+    FileHandle create(Path file) throws IOException;
 
     /** Opens an existing file for reading and writing. */
-    StoredFile open(Path file) throws IOException;
+    FileHandle open(Path file) throws IOException;
 
     /** Opens an existing file for reading. */
-    StoredFile openForReading(Path file) throws IOException;
+    FileHandle openForReading(Path file) throws IOException;
 
     boolean exists(Path file) throws IOException;
 

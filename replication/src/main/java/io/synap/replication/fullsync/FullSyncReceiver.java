@@ -4,12 +4,12 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
-import io.synap.replication.log.LogFiles;
-import io.synap.replication.log.LogOptions;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
@@ -46,7 +46,7 @@ public final class FullSyncReceiver implements Closeable {
     private final Path directory;
     private final Path folder;
     private final SnapshotInfo snapshot;
-    private final StoredFile file;
+    private final FileHandle file;
     private final FileIoBuffer buffer = new FileIoBuffer(256 << 10);
     private long received;
     private boolean complete;
@@ -92,10 +92,10 @@ public final class FullSyncReceiver implements Closeable {
             throws IOException {
         file.sync();
         verify();
-        LogFiles.open(
+        WalFiles.open(
                         files,
                         folder,
-                        LogOptions.empty(),
+                        WalOptions.empty(),
                         source.history().id(),
                         1,
                         List.of(),
@@ -192,7 +192,7 @@ public final class FullSyncReceiver implements Closeable {
         return name.equals(ManifestFile.NAME)
                 || name.equals(PersistedClock.NAME)
                 || name.equals(HashSeed.NAME)
-                || SegmentNames.isSegment(name)
+                || WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name);
     }
 

@@ -3,7 +3,7 @@ package io.synap.replication.fullsync;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param replaces whether the directory discards data that has nothing in common with that server's
  * @param completeAt before these sequences, the content is not the state of any moment, and must not be shown
  */
-public record ReplicaOfState(String primary, String configured, boolean replaces, SequenceVector completeAt) {
+public record ReplicaOfState(String primary, String configured, boolean replaces, ShardSequenceVector completeAt) {
     public static final String NAME = "REPLICA";
 
     private static final String HEADER = "synap-replica 1";
@@ -28,7 +28,7 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     public static ReplicaOfState at(FileStore files, Path directory, String configured) throws IOException {
         ReplicaOfState stored = stored(files, directory);
         if (stored == null) {
-            return new ReplicaOfState(configured, configured, false, SequenceVector.ZERO);
+            return new ReplicaOfState(configured, configured, false, ShardSequenceVector.ZERO);
         }
         return stored.configured.equals(configured)
                 ? stored
@@ -60,7 +60,7 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
                     value(lines[1]),
                     value(lines[2]),
                     Boolean.parseBoolean(value(lines[3])),
-                    SequenceVector.parse(value(lines[4])));
+                    ShardSequenceVector.parse(value(lines[4])));
         } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
             throw new CorruptDataException(path, 0, "the file is invalid: " + wrong.getMessage());
         }
@@ -81,7 +81,7 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     }
 
     /** The same decision for a copy of the primary's data. */
-    public ReplicaOfState copied(SequenceVector complete) {
+    public ReplicaOfState copied(ShardSequenceVector complete) {
         return new ReplicaOfState(primary, configured, false, complete);
     }
 

@@ -6,18 +6,18 @@ package io.synap.replication.history;
  *
  * @param startedMillis milliseconds since 1970
  */
-public record ReplicationHistory(HistoryId id, Origin origin, long startedMillis) {
+public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long startedMillis) {
     /** A history's origin. */
     public sealed interface Origin {
         /** In an empty directory. */
         record Initial() implements Origin {}
 
         /** As a continuation of another history, which it contains up to these sequences. */
-        record Branched(HistoryId parent, SequenceVector branch, Cause cause) implements Origin {}
+        record Branched(ReplicationHistoryId parent, ShardSequenceVector branch, Cause cause) implements Origin {}
     }
 
     /** Whether it branched off another history at exactly these sequences. */
-    public boolean branchesAt(SequenceVector sequences) {
+    public boolean branchesAt(ShardSequenceVector sequences) {
         return origin instanceof Origin.Branched branched && branched.branch().equals(sequences);
     }
 
@@ -25,7 +25,7 @@ public record ReplicationHistory(HistoryId id, Origin origin, long startedMillis
      * Whether operations after these sequences that clients saw may be missing, and no requests were served since. The
      * second is the case if a shard is still at the branch, because numbers are skipped in all shards first.
      */
-    public boolean beginsAfterLossAt(SequenceVector sequences) {
+    public boolean beginsAfterLossAt(ShardSequenceVector sequences) {
         return origin instanceof Origin.Branched branched
                 && branched.cause() != Cause.HARD_STOP
                 && branched.branch().meets(sequences);

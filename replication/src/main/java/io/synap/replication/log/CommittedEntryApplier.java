@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,34 +21,34 @@ public final class CommittedEntryApplier implements Closeable {
     /** Receives a record, which is valid only during the call. */
     @FunctionalInterface
     public interface RecordSink {
-        void accept(RecordBuilder record) throws IOException;
+        void accept(WalRecordBuilder record) throws IOException;
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(CommittedEntryApplier.class);
 
-    private final RecordReassembler records = new RecordReassembler();
-    private final RecordBuilder record = new RecordBuilder();
+    private final WalRecordReassembler records = new WalRecordReassembler();
+    private final WalRecordBuilder record = new WalRecordBuilder();
     /** The logged sequences. */
     private final long[] logged;
 
     private Consumer<ShardDigest> checks = check -> {};
     /** The sequences after the last entry; null until the entries have reached the state, if they were not stored. */
-    private volatile @Nullable SequenceVector reached;
+    private volatile @Nullable ShardSequenceVector reached;
 
     private volatile long term;
     private volatile long number;
-    private volatile SequenceVector sequences;
+    private volatile ShardSequenceVector sequences;
     private volatile long time;
 
     /** @param sequences what the log contains */
-    public CommittedEntryApplier(SequenceVector sequences) {
+    public CommittedEntryApplier(ShardSequenceVector sequences) {
         this.logged = sequences.toArray();
         this.sequences = sequences;
         this.reached = sequences;
     }
 
     /** See {@link ReplicatedLog#continueAfter}. */
-    public void continueAfter(long executedIn, long lastNumber, @Nullable SequenceVector lastSequences) {
+    public void continueAfter(long executedIn, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
         term = executedIn;
         number = lastNumber;
         reached = lastSequences;
@@ -84,7 +84,7 @@ public final class CommittedEntryApplier implements Closeable {
             return false;
         }
         records.add(entry, ReplicatedLog.HEADER_BYTES);
-        SequenceVector before = reached;
+        ShardSequenceVector before = reached;
         if (before != null) {
             long[] after = before.toArray();
             if (!records.allMatch(record, each -> follows(each, after))) {
@@ -94,14 +94,14 @@ public final class CommittedEntryApplier implements Closeable {
                 records.clear();
                 return false;
             }
-            reached = SequenceVector.of(after);
+            reached = ShardSequenceVector.of(after);
         }
         number = entryNumber;
         return true;
     }
 
     /** Advances the sequences by a record; false if one of its operations is not the next of its shard. */
-    private static boolean follows(RecordBuilder record, long[] sequences) {
+    private static boolean follows(WalRecordBuilder record, long[] sequences) {
         for (int i = 0; i < record.count(); i++) {
             int shard = record.shard(i);
             if (record.sequence(i) != EncodedOperation.sequenceAfter(sequences[shard], record.operation(i))) {
@@ -128,7 +128,7 @@ public final class CommittedEntryApplier implements Closeable {
             }
             advanced = true;
         }
-        sequences = SequenceVector.of(logged);
+        sequences = ShardSequenceVector.of(logged);
         if (advanced && reached == null) {
             reached = sequences;
         }
@@ -151,11 +151,11 @@ public final class CommittedEntryApplier implements Closeable {
     }
 
     @Nullable
-    SequenceVector reached() {
+    ShardSequenceVector reached() {
         return reached;
     }
 
-    SequenceVector sequences() {
+    ShardSequenceVector sequences() {
         return sequences;
     }
 

@@ -11,15 +11,15 @@ import java.util.function.LongConsumer;
  * writer after it.
  */
 final class FsyncWatermark {
-    private final LogRingBuffer ring;
-    private final SegmentChain chain;
-    private final LogFailure failure;
-    private final List<SyncListener> listeners = new CopyOnWriteArrayList<>();
+    private final WalRingBuffer ring;
+    private final WalSegmentChain chain;
+    private final WalFailureLatch failure;
+    private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicLong syncs = new AtomicLong();
     private volatile LongConsumer durations = nanos -> {};
     private volatile long position;
 
-    FsyncWatermark(LogRingBuffer ring, SegmentChain chain, LogFailure failure) {
+    FsyncWatermark(WalRingBuffer ring, WalSegmentChain chain, WalFailureLatch failure) {
         this.ring = ring;
         this.chain = chain;
         this.failure = failure;
@@ -33,7 +33,7 @@ final class FsyncWatermark {
         return syncs.get();
     }
 
-    void listen(SyncListener listener) {
+    void listen(FsyncListener listener) {
         listeners.add(listener);
     }
 
@@ -52,7 +52,7 @@ final class FsyncWatermark {
         durations.accept(System.nanoTime() - began);
         syncs.incrementAndGet();
         position = written;
-        for (SyncListener listener : listeners) {
+        for (FsyncListener listener : listeners) {
             listener.synced(written);
         }
     }

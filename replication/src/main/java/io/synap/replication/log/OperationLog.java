@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.thread.Threads;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.List;
@@ -35,18 +35,18 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private static final long SYNC_POLL_NANOS = 100_000;
 
     // Immutable. The ring is visible to tests that stop an append half-way.
-    final LogRingBuffer ring;
-    private final LogAppendBuffer input;
-    private final LogOptions options;
-    private final SegmentChain chain;
-    private final LogWriter writer;
-    private final LogSyncer syncer;
+    final WalRingBuffer ring;
+    private final WalAppendBuffer input;
+    private final WalOptions options;
+    private final WalSegmentChain chain;
+    private final WalWriter writer;
+    private final WalSyncer syncer;
     private final Thread writerThread;
     private final Thread syncerThread;
-    private final LogFailure failure = new LogFailure();
+    private final WalFailureLatch failure = new WalFailureLatch();
     private final FsyncWatermark synced;
-    private final ReadableWatermark readable;
-    private final LogRetentionHolds holds = new LogRetentionHolds(Long.MAX_VALUE);
+    private final WalReadableWatermark readable;
+    private final WalRetentionHolds holds = new WalRetentionHolds(Long.MAX_VALUE);
 
     // Written by any thread.
     volatile boolean syncWanted;
@@ -56,15 +56,15 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
     private long syncTarget = Long.MAX_VALUE;
 
-    OperationLog(LogOptions options, SegmentChain chain, long[] sequences, Clock clock) {
+    OperationLog(WalOptions options, WalSegmentChain chain, long[] sequences, Clock clock) {
         this.options = options;
         this.chain = chain;
-        this.input = new LogAppendBuffer(options, failure);
+        this.input = new WalAppendBuffer(options, failure);
         this.ring = input.ring;
-        this.readable = new ReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
+        this.readable = new WalReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
         this.synced = new FsyncWatermark(ring, chain, failure);
-        this.writer = new LogWriter(input, chain, clock, sequences);
-        this.syncer = new LogSyncer(
+        this.writer = new WalWriter(input, chain, clock, sequences);
+        this.syncer = new WalSyncer(
                 options.fsync() == FsyncPolicy.EVERYSEC ? options.syncIntervalMillis() : 0, this::syncInBackground);
         this.writerThread = Thread.ofPlatform().name("synap-log").unstarted(this::write);
         this.syncerThread = Thread.ofPlatform().name("synap-log-sync").unstarted(syncer);
@@ -132,12 +132,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     @Override
-    public long append(RecordBuilder parts) {
+    public long append(WalRecordBuilder parts) {
         return input.append(parts);
     }
 
     @Override
-    public long appendReplayed(RecordBuilder parts) {
+    public long appendReplayed(WalRecordBuilder parts) {
         return input.append(parts);
     }
 
@@ -168,7 +168,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     @Override
-    public @Nullable SequenceVector sequences() {
+    public @Nullable ShardSequenceVector sequences() {
         return null;
     }
 
@@ -204,7 +204,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Adds a listener that is called after each fsync, on the thread that synced. */
     @Override
-    public void onSynced(SyncListener listener) {
+    public void onSynced(FsyncListener listener) {
         synced.listen(listener);
     }
 
@@ -251,12 +251,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /** The end of the stored log. */
-    public LogPosition storedEnd() {
+    public WalPosition storedEnd() {
         return chain.written();
     }
 
     /** Everything before this position of the stored log is durable. */
-    public LogPosition storedSynced() {
+    public WalPosition storedSynced() {
         return chain.known();
     }
 
@@ -264,21 +264,21 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * The position up to which readers may read the stored log: the end of the written part, or under
      * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove.
      */
-    public LogPosition readableEnd() {
+    public WalPosition readableEnd() {
         return readable.end();
     }
 
     /**
      * Reads the operations after these sequences, existing ones and new ones.
      *
-     * @throws LogTrimmedException if the log no longer contains all of them
+     * @throws WalTrimmedException if the log no longer contains all of them
      */
-    public OperationLogTailer follow(SequenceVector sequences) throws LogTrimmedException {
+    public WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
         return readable.follow(sequences);
     }
 
     /** The log contains everything after these sequences. */
-    public SequenceVector oldest() {
+    public ShardSequenceVector oldest() {
         return chain.oldest();
     }
 
@@ -296,22 +296,22 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     /** The numbers of the segments that contain all operations after these sequences, ascending. */
-    public List<Long> segmentsFrom(SequenceVector sequences) {
+    public List<Long> segmentsFrom(ShardSequenceVector sequences) {
         return chain.segmentsFrom(sequences);
     }
 
     /** Deletes the segments that contain only operations up to these sequences, except those that are held. */
-    public int trim(SequenceVector sequences) throws IOException {
-        return chain.trim(sequences, holds.firstNeeded(segment -> chain.bytesAfter(new LogPosition(segment, 0))));
+    public int trim(ShardSequenceVector sequences) throws IOException {
+        return chain.trim(sequences, holds.firstNeeded(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
     }
 
     /** The parts of the log that are kept for replicas. */
-    public LogRetentionHolds holds() {
+    public WalRetentionHolds holds() {
         return holds;
     }
 
     /** The size of the stored log after a position. */
-    public long bytesAfter(LogPosition position) {
+    public long bytesAfter(WalPosition position) {
         return chain.bytesAfter(position);
     }
 
@@ -351,7 +351,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return options.stepped();
     }
 
-    /** Does once what the threads of other logs repeat; only for {@link LogOptions#stepped} ones. */
+    /** Does once what the threads of other logs repeat; only for {@link WalOptions#stepped} ones. */
     public void step() {
         try {
             if (!failure.isSet() && !work()) {

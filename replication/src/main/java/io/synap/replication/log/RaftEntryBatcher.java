@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Batches records from the ring buffer into Raft entries of a limited size. Confined to one thread. */
 final class RaftEntryBatcher {
-    private final LogAppendBuffer input;
-    private final LogRingBuffer ring;
+    private final WalAppendBuffer input;
+    private final WalRingBuffer ring;
     private final byte[] piece;
 
     /** The consumed bytes of the next record; only one outside the ring can be larger than a piece. */
     private long taken;
 
-    RaftEntryBatcher(LogAppendBuffer input, int pieceBytesMax) {
+    RaftEntryBatcher(WalAppendBuffer input, int pieceBytesMax) {
         this.input = input;
         this.ring = input.ring;
         this.piece = new byte[pieceBytesMax];
@@ -30,12 +30,12 @@ final class RaftEntryBatcher {
             if (word == 0) {
                 break;
             }
-            if ((word & LogRingBuffer.STUB) == LogRingBuffer.EMPTY) {
-                position += LogRingBuffer.EMPTY_BYTES;
+            if ((word & WalRingBuffer.STUB) == WalRingBuffer.EMPTY) {
+                position += WalRingBuffer.EMPTY_BYTES;
                 ring.consume(position);
                 continue;
             }
-            boolean external = (word & LogRingBuffer.STUB) == LogRingBuffer.STUB;
+            boolean external = (word & WalRingBuffer.STUB) == WalRingBuffer.STUB;
             long record = external ? RawMemory.getLong(ring.address(position) + 8) : ring.address(position);
             long length = external ? RawMemory.getLong(ring.address(position) + 16) : word;
             int part = (int) Math.min(length - taken, piece.length - filled);
@@ -52,7 +52,7 @@ final class RaftEntryBatcher {
             if (external) {
                 input.free(record, length);
             }
-            long next = position + (external ? LogRingBuffer.STUB_BYTES : length);
+            long next = position + (external ? WalRingBuffer.STUB_BYTES : length);
             ring.consume(next);
             position = next;
         }

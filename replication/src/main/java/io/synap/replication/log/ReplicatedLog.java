@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.thread.Threads;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Executes operations of another member here; it also appends them, by {@link #appendReplayed}. */
     @FunctionalInterface
     public interface Replayer {
-        void replay(RecordBuilder record);
+        void replay(WalRecordBuilder record);
     }
 
     /** An entry that was proposed, and the log position after its last complete record. */
@@ -63,11 +63,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private final OperationLog log;
     private final long leaseNanosMax;
     private volatile long leaseNanos;
-    private final LogFailure failure = new LogFailure();
-    private final ProposalPacer pacer = new ProposalPacer();
-    private final LogAppendBuffer input;
+    private final WalFailureLatch failure = new WalFailureLatch();
+    private final RaftProposalPacer pacer = new RaftProposalPacer();
+    private final WalAppendBuffer input;
     private final CommittedEntryApplier entries;
-    private final List<SyncListener> listeners = new CopyOnWriteArrayList<>();
+    private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
 
     private volatile long leaderTerm = NOT_LEADING;
@@ -93,11 +93,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      * @param sequences what the log contains
      * @param leaseNanos for how long after the proposal of an entry the leader answers reads without another one; 0 for never
      */
-    public ReplicatedLog(OperationLog log, LogOptions options, SequenceVector sequences, long leaseNanos) {
+    public ReplicatedLog(OperationLog log, WalOptions options, ShardSequenceVector sequences, long leaseNanos) {
         this.log = log;
         this.leaseNanosMax = leaseNanos;
         this.leaseNanos = leaseNanos;
-        this.input = new LogAppendBuffer(options, failure);
+        this.input = new WalAppendBuffer(options, failure);
         this.entries = new CommittedEntryApplier(sequences);
     }
 
@@ -214,7 +214,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     /**
      * Proposes the next entry; returns false if there is none, or too many are in flight. A leader's thread repeats
-     * this, unless its own log is {@link LogOptions#stepped}.
+     * this, unless its own log is {@link WalOptions#stepped}.
      */
     public boolean step() {
         Proposer to = proposer;
@@ -304,7 +304,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     private void notifyCommitted() {
-        for (SyncListener each : listeners) {
+        for (FsyncListener each : listeners) {
             each.synced(commitPosition);
         }
     }
@@ -314,12 +314,12 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      *
      * @param lastSequences those after the last entry, see {@link #reached}
      */
-    public void continueAfter(long executedInTerm, long lastNumber, @Nullable SequenceVector lastSequences) {
+    public void continueAfter(long executedInTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
         entries.continueAfter(executedInTerm, lastNumber, lastSequences);
     }
 
     /** The sequences after the last entry; null if they are not known. After a start the log can contain more. */
-    public @Nullable SequenceVector reached() {
+    public @Nullable ShardSequenceVector reached() {
         return entries.reached();
     }
 
@@ -350,7 +350,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     /** Everything up to these sequences was committed, and appended to the own log. */
     @Override
-    public SequenceVector sequences() {
+    public ShardSequenceVector sequences() {
         return entries.sequences();
     }
 
@@ -382,13 +382,13 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     @Override
-    public long append(RecordBuilder parts) {
+    public long append(WalRecordBuilder parts) {
         return input.append(parts);
     }
 
     /** Appends what was committed to the own log; nobody has to wait for it. */
     @Override
-    public long appendReplayed(RecordBuilder parts) {
+    public long appendReplayed(WalRecordBuilder parts) {
         var _ = log.append(parts);
         return 0;
     }
@@ -431,7 +431,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     @Override
-    public void onSynced(SyncListener listener) {
+    public void onSynced(FsyncListener listener) {
         listeners.add(listener);
     }
 

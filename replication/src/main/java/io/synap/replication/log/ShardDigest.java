@@ -1,7 +1,7 @@
 package io.synap.replication.log;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 
 /**
  * The leader's digest of a sample of a shard, between two operations. Immutable.
@@ -12,15 +12,16 @@ import io.synap.protocol.state.DigestSample;
  * @param sequence the shard's last operation
  * @param time the leader's time, in the header; it tells other members how old their data is
  */
-public record ShardDigest(int shard, long sequence, DigestSample sample, long digest, long time) {
+public record ShardDigest(int shard, long sequence, ShardDigestRange sample, long digest, long time) {
     public static final int BYTES = 72;
 
     private static final int FIRST = 24;
 
     /** Writes everything after the length word. */
     void writeTo(long record) {
-        RawMemory.putInt(record + RecordFormat.TYPE_AND_COUNT, RecordFormat.typeAndCount(RecordFormat.CHECK, 0));
-        RawMemory.putLong(record + RecordFormat.TIME, time);
+        RawMemory.putInt(
+                record + WalRecordFormat.TYPE_AND_COUNT, WalRecordFormat.typeAndCount(WalRecordFormat.CHECK, 0));
+        RawMemory.putLong(record + WalRecordFormat.TIME, time);
         long at = record + FIRST;
         for (long each : new long[] {shard, sequence, sample.seed(), sample.bits(), sample.round(), digest}) {
             RawMemory.putLong(at, each);
@@ -33,9 +34,9 @@ public record ShardDigest(int shard, long sequence, DigestSample sample, long di
         return new ShardDigest(
                 (int) RawMemory.getLong(at),
                 RawMemory.getLong(at + 8),
-                new DigestSample(
+                new ShardDigestRange(
                         RawMemory.getLong(at + 16), (int) RawMemory.getLong(at + 24), RawMemory.getLong(at + 32)),
                 RawMemory.getLong(at + 40),
-                RecordFormat.time(record));
+                WalRecordFormat.time(record));
     }
 }

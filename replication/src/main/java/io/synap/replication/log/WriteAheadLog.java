@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,10 +34,10 @@ public interface WriteAheadLog {
     long append(int shard, long sequence, long time, long operation, int length);
 
     /** Appends several operations as one record, under the locks of all their shards. */
-    long append(RecordBuilder parts);
+    long append(WalRecordBuilder parts);
 
     /** Appends operations that another node has executed, under the locks of all their shards. */
-    long appendReplayed(RecordBuilder parts);
+    long appendReplayed(WalRecordBuilder parts);
 
     /** Ends a batch of appends. */
     void endBatch();
@@ -53,11 +53,11 @@ public interface WriteAheadLog {
 
     /** The committed sequences; null outside a cluster. */
     @Nullable
-    SequenceVector sequences();
+    ShardSequenceVector sequences();
 
     /** Everything before this log position is safe. */
     long synced();
 
     /** Adds a listener that is called when {@link #synced} has advanced. */
-    void onSynced(SyncListener listener);
+    void onSynced(FsyncListener listener);
 }

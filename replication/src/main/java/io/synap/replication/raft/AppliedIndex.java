@@ -3,7 +3,7 @@ package io.synap.replication.raft;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public record AppliedIndex(
         long index,
         long executedTerm,
         long number,
-        @Nullable SequenceVector sequences) {
+        @Nullable ShardSequenceVector sequences) {
     static final String NAME = "AGREED";
     /** The subdirectory for the Raft log and the vote. */
     static final String RAFT_DIRECTORY = "consensus";
@@ -60,8 +60,8 @@ public record AppliedIndex(
     /** Parses the format of {@link #print}. */
     static AppliedIndex parse(String text) {
         String[] lines = text.split("\n", -1);
-        SequenceVector sequences = lines.length > 4 && lines[4].startsWith(SEQUENCES)
-                ? SequenceVector.parse(lines[4].substring(SEQUENCES.length()))
+        ShardSequenceVector sequences = lines.length > 4 && lines[4].startsWith(SEQUENCES)
+                ? ShardSequenceVector.parse(lines[4].substring(SEQUENCES.length()))
                 : null;
         return new AppliedIndex(value(lines[0]), value(lines[1]), value(lines[2]), value(lines[3]), sequences);
     }
@@ -72,7 +72,7 @@ public record AppliedIndex(
     }
 
     /** Fails if the operation log lacks applied operations, which Raft would not replay. */
-    void ensureLogged(SequenceVector logged, Path directory) throws CorruptDataException {
+    void ensureLogged(ShardSequenceVector logged, Path directory) throws CorruptDataException {
         if (sequences != null && !sequences.isWithin(logged)) {
             throw new CorruptDataException(directory.resolve(NAME), 0, "the operation log ends before this entry");
         }

@@ -67,11 +67,11 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
     }
 
     /** The same status with these spares after the members. */
-    public ClusterStatus with(List<SpareStatus> spares) {
+    public ClusterStatus with(List<SpareNodeStatus> spares) {
         return new ClusterStatus(
                 leader,
                 term,
-                Stream.concat(members.stream(), spares.stream().map(SpareStatus::state))
+                Stream.concat(members.stream(), spares.stream().map(SpareNodeStatus::state))
                         .toList());
     }
 

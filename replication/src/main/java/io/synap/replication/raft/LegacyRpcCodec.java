@@ -1,7 +1,7 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
 import io.synap.replication.raft.v1.MembershipProtos.MatchIndexList;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
@@ -26,7 +26,7 @@ final class LegacyRpcCodec {
     private static final String MATCH_INDEXES = MEMBERSHIP_REQUEST + "roll\n";
     private static final String SPARE_SEPARATOR = "\f";
 
-    /** These requests begin like those of a {@link GroupRpcConnection}. */
+    /** These requests begin like those of a {@link ShardGroupRpcConnection}. */
     static final ByteString MEMBERSHIP_PREFIX = ByteString.copyFromUtf8(MEMBERSHIP_REQUEST);
 
     private LegacyRpcCodec() {}
@@ -140,7 +140,7 @@ final class LegacyRpcCodec {
                         Long.parseLong(words[7]),
                         words.length > 8 && Boolean.parseBoolean(words[8])),
                 lines.length == 1 ? null : AppliedIndex.parse(lines[1]),
-                SequenceVector.parse(words[4]),
+                ShardSequenceVector.parse(words[4]),
                 parseCapabilities(parts[1]));
     }
 
@@ -176,10 +176,10 @@ final class LegacyRpcCodec {
                 .toList());
     }
 
-    private static SpareStatus parseSpare(String text) {
+    private static SpareNodeStatus parseSpare(String text) {
         String[] parts = text.split("\n", 2);
         String[] words = parts[0].split(" ", -1);
-        return new SpareStatus(
+        return new SpareNodeStatus(
                 ClusterMember.parse(words[0]),
                 Boolean.parseBoolean(words[1]),
                 Long.parseLong(words[2]),

@@ -1,7 +1,7 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.replica.ClientPorts;
 import org.jspecify.annotations.Nullable;
 
@@ -22,5 +22,5 @@ public record MemberStatus(
         boolean requiresToken,
         ClusterTime time,
         @Nullable AppliedIndex appliedIndex,
-        SequenceVector sequences,
+        ShardSequenceVector sequences,
         MemberCapabilities capabilities) {}

@@ -35,7 +35,7 @@ final class MembershipMonitor implements Closeable {
     private final RoleListener roleListener;
     private final MemberStateMachine membership;
     private final MatchIndexes matchIndexes = new MatchIndexes();
-    private final SpareRegistry spares = new SpareRegistry();
+    private final SpareNodeRegistry spares = new SpareNodeRegistry();
     private final CountDownLatch closing = new CountDownLatch(1);
 
     /** The last that were logged. Confined to the thread that checks. */
@@ -61,7 +61,7 @@ final class MembershipMonitor implements Closeable {
      * Fetches this member's match index before it starts. The others check their own logs against the request.
      *
      * @param last its last log index
-     * @throws MemberDirectoryRepair.RolledBackException if the log ends before the match index
+     * @throws MemberDataQuarantine.RolledBackException if the log ends before the match index
      * @throws IOException if the cluster was recovered without this member
      */
     void ensureNotRolledBack(long last) throws IOException {
@@ -73,12 +73,12 @@ final class MembershipMonitor implements Closeable {
         checkFence(ids.join());
         if (RaftNode.storedMembers(promotion.directory(), group.raft().getGroupId())
                 .isEmpty()) {
-            RecoveryFence.ensureOnlyRecovery(group.raft().getGroupId(), ids.join());
+            FormerMemberFence.ensureOnlyRecovery(group.raft().getGroupId(), ids.join());
         }
         // So that the next start knows it, also if nobody answers then.
         matchIndexes.write(promotion.files(), folder());
         if (matchIndexes.matchIndex(self) > last) {
-            throw new MemberDirectoryRepair.RolledBackException(last, matchIndexes.matchIndex(self));
+            throw new MemberDataQuarantine.RolledBackException(last, matchIndexes.matchIndex(self));
         }
     }
 
@@ -150,7 +150,7 @@ final class MembershipMonitor implements Closeable {
         long last = Math.max(
                 division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
         if (membership.wasPromoted() && confirmed > last) {
-            roleListener.onFailure(new MemberDirectoryRepair.RolledBackException(last, confirmed));
+            roleListener.onFailure(new MemberDataQuarantine.RolledBackException(last, confirmed));
         }
     }
 
@@ -198,7 +198,7 @@ final class MembershipMonitor implements Closeable {
     }
 
     private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
-        RecoveryFence.check(group.raft().getGroupId(), ids.values(), promotion.files(), promotion.directory());
+        FormerMemberFence.check(group.raft().getGroupId(), ids.values(), promotion.files(), promotion.directory());
     }
 
     private void checkMembership() throws IOException {
@@ -266,7 +266,7 @@ final class MembershipMonitor implements Closeable {
         checkFence(ids);
         RaftGroupId own = group.raft().getGroupId();
         // Former members of a recovered cluster stop by themselves.
-        ids.values().removeIf(id -> id.equals(own) || RecoveryFence.supersedes(own, id));
+        ids.values().removeIf(id -> id.equals(own) || FormerMemberFence.supersedes(own, id));
         List<String> found = List.copyOf(ids.keySet());
         if (2 * found.size() > group.raft().getPeers().size()) {
             throw new IOException("the folder of this server belongs to another cluster than "

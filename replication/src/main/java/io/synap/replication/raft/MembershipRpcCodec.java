@@ -3,7 +3,7 @@ package io.synap.replication.raft;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.v1.MembershipProtos.AppliedIndexProto;
 import io.synap.replication.raft.v1.MembershipProtos.ClusterTimeProto;
 import io.synap.replication.raft.v1.MembershipProtos.Empty;
@@ -80,7 +80,7 @@ final class MembershipRpcCodec {
         return message.substring(MARKER.size()).toByteArray();
     }
 
-    static MemberRequest sparesRequest(List<SpareStatus> heartbeats) {
+    static MemberRequest sparesRequest(List<SpareNodeStatus> heartbeats) {
         return MemberRequest.newBuilder().setSpares(toProto(heartbeats)).build();
     }
 
@@ -111,9 +111,9 @@ final class MembershipRpcCodec {
         return proto.build();
     }
 
-    static SpareList toProto(List<SpareStatus> spares) {
+    static SpareList toProto(List<SpareNodeStatus> spares) {
         SpareList.Builder proto = SpareList.newBuilder();
-        for (SpareStatus each : spares) {
+        for (SpareNodeStatus each : spares) {
             proto.addSpares(SpareStatusProto.newBuilder()
                     .setName(each.member().name())
                     .setAddress(each.member().address())
@@ -133,7 +133,7 @@ final class MembershipRpcCodec {
                 .build();
     }
 
-    private static List<Long> toProto(@Nullable SequenceVector sequences) {
+    private static List<Long> toProto(@Nullable ShardSequenceVector sequences) {
         return sequences == null
                 ? List.of()
                 : Arrays.stream(sequences.toArray()).boxed().toList();
@@ -156,9 +156,9 @@ final class MembershipRpcCodec {
                 fromProto(status.getCapabilities()));
     }
 
-    static List<SpareStatus> fromProto(SpareList spares) {
+    static List<SpareNodeStatus> fromProto(SpareList spares) {
         return spares.getSparesList().stream()
-                .map(each -> new SpareStatus(
+                .map(each -> new SpareNodeStatus(
                         new ClusterMember(each.getName(), each.getAddress()),
                         each.getReachable(),
                         each.getLag(),
@@ -167,7 +167,7 @@ final class MembershipRpcCodec {
     }
 
     private static AppliedIndex fromProto(AppliedIndexProto proto) {
-        SequenceVector sequences = proto.getSequencesCount() == 0 ? null : fromProto(proto.getSequencesList());
+        ShardSequenceVector sequences = proto.getSequencesCount() == 0 ? null : fromProto(proto.getSequencesList());
         return new AppliedIndex(
                 proto.getTerm(), proto.getIndex(), proto.getExecutedTerm(), proto.getNumber(), sequences);
     }
@@ -177,7 +177,8 @@ final class MembershipRpcCodec {
                 proto.getVersion(), proto.getLevelMax(), proto.getLevel(), new TreeMap<>(proto.getLimitsMap()));
     }
 
-    private static SequenceVector fromProto(List<Long> sequences) {
-        return SequenceVector.of(sequences.stream().mapToLong(Long::longValue).toArray());
+    private static ShardSequenceVector fromProto(List<Long> sequences) {
+        return ShardSequenceVector.of(
+                sequences.stream().mapToLong(Long::longValue).toArray());
     }
 }

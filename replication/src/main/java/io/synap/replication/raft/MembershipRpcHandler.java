@@ -28,8 +28,9 @@ final class MembershipRpcHandler {
     }
 
     CompletableFuture<ByteString> handle(ByteString request, @Nullable AppliedIndex appliedIndex) {
-        if (request.startsWith(GroupRpcConnection.PREFIX) && !request.startsWith(LegacyRpcCodec.MEMBERSHIP_PREFIX)) {
-            ByteString body = request.substring(GroupRpcConnection.PREFIX.size());
+        if (request.startsWith(ShardGroupRpcConnection.PREFIX)
+                && !request.startsWith(LegacyRpcCodec.MEMBERSHIP_PREFIX)) {
+            ByteString body = request.substring(ShardGroupRpcConnection.PREFIX.size());
             return roleListener.handleRpc(body.asReadOnlyByteBuffer()).thenApply(UnsafeByteOperations::unsafeWrap);
         }
         return MembershipRpcCodec.serve(request, decoded -> dispatch(decoded, appliedIndex));

@@ -261,9 +261,9 @@ public final class RaftGroupClient {
     }
 
     /** Opens a connection to a member, for a server of another group. {@link #discover} comes first. */
-    public GroupRpcConnection connect(String name, Duration timeout) {
+    public ShardGroupRpcConnection connect(String name, Duration timeout) {
         TimeDuration millis = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        return new GroupRpcConnection(client(name, millis), member(name).id());
+        return new ShardGroupRpcConnection(client(name, millis), member(name).id());
     }
 
     /** Another group, which is asked with the certificates of this one. */
@@ -272,7 +272,7 @@ public final class RaftGroupClient {
     }
 
     /** The spares that report to a leader. */
-    public List<SpareStatus> spares(String leader) throws IOException {
+    public List<SpareNodeStatus> spares(String leader) throws IOException {
         return MembershipRpcCodec.fromProto(
                 call(leader, MembershipRpcCodec.sparesRequest(List.of())).getSpares());
     }

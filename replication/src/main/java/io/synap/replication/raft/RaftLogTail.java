@@ -3,10 +3,10 @@ package io.synap.replication.raft;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.CommittedEntryApplier;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,8 +45,8 @@ public final class RaftLogTail {
     }
 
     /** For an operation log to which one thread appends a tail. */
-    public static final LogOptions LOG_OPTIONS =
-            new LogOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
+    public static final WalOptions LOG_OPTIONS =
+            new WalOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
 
     private final CommittedEntryApplier entries;
     private final CommittedEntryApplier.RecordSink sink;
@@ -65,7 +65,7 @@ public final class RaftLogTail {
      * @param logged the sequences that the operation log has
      */
     public static Summary read(
-            FileStore files, Path directory, SequenceVector logged, CommittedEntryApplier.RecordSink sink)
+            FileStore files, Path directory, ShardSequenceVector logged, CommittedEntryApplier.RecordSink sink)
             throws IOException {
         try (CommittedEntryApplier entries = new CommittedEntryApplier(logged)) {
             RaftLogTail tail = new RaftLogTail(entries, sink);
@@ -83,8 +83,9 @@ public final class RaftLogTail {
         }
     }
 
-    private void readAfter(@Nullable AppliedIndex applied, Path directory, SequenceVector logged) throws IOException {
-        AppliedIndex appliedIndex = applied == null ? new AppliedIndex(0, -1, 0, 0, SequenceVector.ZERO) : applied;
+    private void readAfter(@Nullable AppliedIndex applied, Path directory, ShardSequenceVector logged)
+            throws IOException {
+        AppliedIndex appliedIndex = applied == null ? new AppliedIndex(0, -1, 0, 0, ShardSequenceVector.ZERO) : applied;
         term = appliedIndex.term();
         index = appliedIndex.index();
         appliedIndex.ensureLogged(logged, directory);

@@ -1,8 +1,8 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.MemberStateMachine.State;
 import io.synap.replication.replica.ReplicationStorage;
@@ -116,7 +116,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
             throws IOException {
         Path directory = data.directory();
-        RecoveryFence.ensureOpen(data.files(), directory);
+        FormerMemberFence.ensureOpen(data.files(), directory);
         RaftGroupId id = clusterIdOf(data.files(), directory);
         AppliedIndex appliedIndex = appliedIndexOf(data, id, keepsData, group, name);
         // The others get the data before the first entry by a full sync, and join then.
@@ -190,7 +190,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         Parameters parameters = group.parameters();
         parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters, (services, _) -> services.intercept(new DurableReplyInterceptor(stateMachine)));
+                parameters, (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine)));
         return RaftServer.newBuilder()
                 .setStateMachine(stateMachine)
                 .setServerId(self.id())
@@ -241,7 +241,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         for (RaftPeer each : members) {
             if (ClusterMember.name(each.getId()).equals(self.name())
                     && !each.getId().equals(self.id())) {
-                throw new MemberDirectoryRepair.AddressChangedException(self, each.getAddress());
+                throw new MemberDataQuarantine.AddressChangedException(self, each.getAddress());
             }
         }
         if (members.size() > 1 && group.others(self.name()).isEmpty()) {
@@ -264,7 +264,8 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     /** All members have one history, named after the cluster, so that cursors and replicas can continue on any of them. */
     private void bootstrap(RaftGroup initialGroup, ReplicationStorage data) throws IOException {
         UUID id = initialGroup.getGroupId().getUuid();
-        HistoryId shared = new HistoryId(id.getMostSignificantBits(), id.getLeastSignificantBits());
+        ReplicationHistoryId shared =
+                new ReplicationHistoryId(id.getMostSignificantBits(), id.getLeastSignificantBits());
         var _ = data.manifest()
                 .change(own -> own.following(List.of(new ReplicationHistory(
                         shared,

@@ -1,7 +1,7 @@
 package io.synap.replication.raft;
 
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.ReplicatedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -99,7 +99,7 @@ final class RaftStateMachine extends BaseStateMachine {
         this.applied = checkpointed;
         AppliedIndex appliedIndex = checkpointed;
         if (appliedIndex == null) {
-            log.continueAfter(0, 0, SequenceVector.ZERO);
+            log.continueAfter(0, 0, ShardSequenceVector.ZERO);
         } else {
             log.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
         }

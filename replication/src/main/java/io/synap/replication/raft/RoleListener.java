@@ -37,7 +37,7 @@ public interface RoleListener {
      */
     boolean onDivergence(String member, long term, long number);
 
-    /** Handles an RPC of another shard group, see {@link GroupRpcConnection}. */
+    /** Handles an RPC of another shard group, see {@link ShardGroupRpcConnection}. */
     CompletableFuture<byte[]> handleRpc(ByteBuffer request);
 
     /** This member has failed, and must restart. */

@@ -1,11 +1,11 @@
 package io.synap.replication.replica;
 
 import io.synap.replication.corruption.CorruptDataException;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogTrimmedException;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalTailer;
+import io.synap.replication.log.WalTrimmedException;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -19,7 +19,7 @@ final class ReplicaAdmission {
     sealed interface Decision {}
 
     /** @param common up to where both have the same data; null if they have nothing in common */
-    record Accepted(@Nullable SequenceVector common) implements Decision {}
+    record Accepted(@Nullable ShardSequenceVector common) implements Decision {}
 
     record Refused(boolean lasting, String reason) implements Decision {}
 
@@ -55,8 +55,8 @@ final class ReplicaAdmission {
 
     private Decision compare(ReplicationMessage.Hello hello) throws IOException {
         StorageManifest own = source.manifest().manifest();
-        SequenceVector present = source.sequences();
-        SequenceVector common = own.common(present, hello.manifest(), hello.sequences());
+        ShardSequenceVector present = source.sequences();
+        ShardSequenceVector common = own.common(present, hello.manifest(), hello.sequences());
         if (common == null) {
             return hello.sequences().total() == 0 || hello.replaces()
                     ? new Accepted(null)
@@ -69,7 +69,7 @@ final class ReplicaAdmission {
         if (common.equals(hello.sequences())) {
             return hasOtherOperations(hello) ? olderFolder(hello, null) : new Accepted(common);
         }
-        HistoryId history = own.history().id();
+        ReplicationHistoryId history = own.history().id();
         boolean same = history.equals(hello.manifest().history().id());
         // The command to follow may choose this server, although the replica has followed a later one.
         boolean later = !hello.asks() && hello.manifest().descendsFrom(history);
@@ -90,7 +90,7 @@ final class ReplicaAdmission {
                                 + " that one, or " + REPLACE);
     }
 
-    private static Decision olderFolder(ReplicationMessage.Hello hello, @Nullable SequenceVector common) {
+    private static Decision olderFolder(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) {
         return hello.replaces()
                 ? new Accepted(common)
                 : new Refused(
@@ -105,9 +105,9 @@ final class ReplicaAdmission {
      * a folder starts without a new {@link ReplicationHistory}, so only the time of its operations shows that: they are later.
      */
     private boolean hasOtherOperations(ReplicationMessage.Hello hello) throws IOException {
-        try (OperationLogTailer log = source.log().follow(hello.sequences())) {
+        try (WalTailer log = source.log().follow(hello.sequences())) {
             return log.skipsLaterThan(hello.times(), source.log().readableEnd());
-        } catch (LogTrimmedException | CorruptDataException unreadable) {
+        } catch (WalTrimmedException | CorruptDataException unreadable) {
             // The same happens when the log is sent, and then the replica receives a full sync.
             return false;
         }

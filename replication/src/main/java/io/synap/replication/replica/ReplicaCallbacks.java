@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
 import io.synap.replication.clock.PersistedClock;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalRecordBuilder;
 import java.util.OptionalLong;
 
 /** The callbacks through which a replica applies its primary's data. Called by one thread. */
@@ -12,7 +12,7 @@ public interface ReplicaCallbacks {
      *
      * @throws IllegalStateException if an operation does not follow the state, or changes nothing
      */
-    void replay(RecordBuilder record);
+    void replay(WalRecordBuilder record);
 
     /** The primary has accepted this server, and clients reach it at these ports. */
     void accepted(ClientPorts ports);

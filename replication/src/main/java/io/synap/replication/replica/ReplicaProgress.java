@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
-import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.WalPosition;
 import java.util.ArrayDeque;
 
 /** One replica's sent and acknowledged positions. Thread-safe. */
@@ -21,7 +21,7 @@ final class ReplicaProgress {
      * @param operations the number of operations in the log up to its end
      * @param millis when its first operation was executed
      */
-    private record Part(LogPosition end, long written, long operations, long millis) {
+    private record Part(WalPosition end, long written, long operations, long millis) {
         Part including(long more) {
             return new Part(end, more, operations, millis);
         }
@@ -39,7 +39,7 @@ final class ReplicaProgress {
             currentMillis = start.millis;
         }
 
-        void until(LogPosition position, long nowMillis) {
+        void until(WalPosition position, long nowMillis) {
             for (Part next = open.peek(); next != null && !next.end.isAfter(position); next = open.peek()) {
                 last = open.remove();
             }
@@ -82,7 +82,7 @@ final class ReplicaProgress {
     private long unsentMillis;
 
     ReplicaProgress(
-            String name, String address, ClientPorts clientPorts, LogPosition start, long operations, long nowMillis) {
+            String name, String address, ClientPorts clientPorts, WalPosition start, long operations, long nowMillis) {
         this.name = name;
         this.address = address;
         this.clientPorts = clientPorts;
@@ -137,7 +137,7 @@ final class ReplicaProgress {
         unsentMillis = millis;
     }
 
-    synchronized void sent(LogPosition end, long written, long operations, long millis) {
+    synchronized void sent(WalPosition end, long written, long operations, long millis) {
         Part part = new Part(end, written, operations, millis);
         applied.open.add(part);
         synced.open.add(part);
@@ -149,7 +149,7 @@ final class ReplicaProgress {
         synced.includes(written);
     }
 
-    synchronized void confirmed(LogPosition appliedEnd, LogPosition syncedEnd, long nowMillis) {
+    synchronized void confirmed(WalPosition appliedEnd, WalPosition syncedEnd, long nowMillis) {
         heardMillis = nowMillis;
         if (isStreaming()) {
             applied.until(appliedEnd, nowMillis);
@@ -158,7 +158,7 @@ final class ReplicaProgress {
     }
 
     /** The position up to which its disk has the log. */
-    synchronized LogPosition syncedEnd() {
+    synchronized WalPosition syncedEnd() {
         return synced.last.end;
     }
 

@@ -1,6 +1,6 @@
 package io.synap.replication.replica;
 
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -99,7 +99,7 @@ public final class ReplicaRegistry {
     /** All known replicas by their names. */
     public List<ReplicaStatus> status() {
         List<ReplicaStatus> list = new ArrayList<>();
-        long operations = SequenceVector.applied(source.machine()).total();
+        long operations = ShardSequenceVector.applied(source.machine()).total();
         long now = timing.stateMillis().getAsLong();
         all.values().forEach(each -> list.add(each.status(operations, now, source.log())));
         list.sort(Comparator.comparing(ReplicaStatus::name));

@@ -1,8 +1,8 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.HashSlots;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
@@ -124,10 +124,10 @@ final class ReplicationChannel implements Closeable {
                 begin(5, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
                 begin(LOG_BYTES, bytes.length).put(bytes);
-            case ReplicationMessage.Sent(LogPosition end, boolean current, OptionalLong offsetMillis) ->
+            case ReplicationMessage.Sent(WalPosition end, boolean current, OptionalLong offsetMillis) ->
                 put(begin(7, 25), end).put(flag(current)).putLong(offsetMillis.orElseThrow());
             case ReplicationMessage.SyncWanted() -> begin(9, 0);
-            case ReplicationMessage.Acknowledged(LogPosition applied, LogPosition synced) ->
+            case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
                 put(put(begin(8, 32), applied), synced);
         };
     }
@@ -178,11 +178,11 @@ final class ReplicationChannel implements Closeable {
         return frame.putInt(bytes.length).put(bytes);
     }
 
-    private static ByteBuffer put(ByteBuffer frame, LogPosition position) {
+    private static ByteBuffer put(ByteBuffer frame, WalPosition position) {
         return frame.putLong(position.segment()).putLong(position.offset());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, SequenceVector sequences) {
+    private static ByteBuffer put(ByteBuffer frame, ShardSequenceVector sequences) {
         return put(frame, sequences.toArray());
     }
 
@@ -229,8 +229,8 @@ final class ReplicationChannel implements Closeable {
         return ManifestFile.parse(text(frame));
     }
 
-    private static SequenceVector sequences(ByteBuffer frame) {
-        return SequenceVector.of(ofShards(frame));
+    private static ShardSequenceVector sequences(ByteBuffer frame) {
+        return ShardSequenceVector.of(ofShards(frame));
     }
 
     private static long[] ofShards(ByteBuffer frame) {
@@ -248,8 +248,8 @@ final class ReplicationChannel implements Closeable {
         return new ClientPorts(frame.getInt(), frame.getInt());
     }
 
-    private static LogPosition position(ByteBuffer frame) {
-        return new LogPosition(frame.getLong(), frame.getLong());
+    private static WalPosition position(ByteBuffer frame) {
+        return new WalPosition(frame.getLong(), frame.getLong());
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.StorageManifest;
 import java.util.OptionalLong;
 
@@ -25,7 +25,7 @@ sealed interface ReplicationMessage {
             byte[] proof,
             String name,
             StorageManifest manifest,
-            SequenceVector sequences,
+            ShardSequenceVector sequences,
             long[] times,
             boolean replaces,
             ClientPorts clientPorts,
@@ -46,8 +46,8 @@ sealed interface ReplicationMessage {
             byte[] proof,
             StorageManifest manifest,
             long hashSeed,
-            SequenceVector completeAt,
-            SequenceVector common,
+            ShardSequenceVector completeAt,
+            ShardSequenceVector common,
             long stateMillis,
             String path,
             ClientPorts clientPorts,
@@ -69,11 +69,11 @@ sealed interface ReplicationMessage {
      * @param current whether the primary had nothing more, so that its state at that moment is the same
      * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
      */
-    record Sent(LogPosition end, boolean current, OptionalLong offsetMillis) implements ReplicationMessage {}
+    record Sent(WalPosition end, boolean current, OptionalLong offsetMillis) implements ReplicationMessage {}
 
     /** Clients wait until the replica has on its disk what it has received. */
     record SyncWanted() implements ReplicationMessage {}
 
     /** The replica has applied, and stored durably, everything before these positions of the primary's log. */
-    record Acknowledged(LogPosition applied, LogPosition synced) implements ReplicationMessage {}
+    record Acknowledged(WalPosition applied, WalPosition synced) implements ReplicationMessage {}
 }

@@ -4,11 +4,11 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.RecordBuilder;
-import io.synap.replication.log.RecordReassembler;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalRecordBuilder;
+import io.synap.replication.log.WalRecordReassembler;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
@@ -33,7 +33,7 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     /** A position of the primary's log, and that of this server's log with the same content. */
-    private record Mark(LogPosition primary, long own) {}
+    private record Mark(WalPosition primary, long own) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationReceiver.class);
     private static final int UNSYNCED_MAX = 1024;
@@ -50,8 +50,8 @@ public final class ReplicationReceiver implements Closeable {
     private final ReplicaHandshake handshake;
     private final ReplicationClocks timing;
     private final Connector connector;
-    private final RecordReassembler records = new RecordReassembler();
-    private final RecordBuilder record = new RecordBuilder();
+    private final WalRecordReassembler records = new WalRecordReassembler();
+    private final WalRecordBuilder record = new WalRecordBuilder();
     private final ArrayDeque<Mark> unsynced = new ArrayDeque<>();
 
     private ReplicaOfState following;
@@ -72,8 +72,8 @@ public final class ReplicationReceiver implements Closeable {
     private boolean completeBefore;
 
     private boolean over;
-    private LogPosition applied = LogPosition.START;
-    private LogPosition synced = LogPosition.START;
+    private WalPosition applied = WalPosition.START;
+    private WalPosition synced = WalPosition.START;
     private ReplicationMessage.@Nullable Acknowledged confirmed;
     private long confirmedNanos;
     private long retryNanos;
@@ -191,8 +191,8 @@ public final class ReplicationReceiver implements Closeable {
         welcome = null;
         handshakeDone = false;
         handshake.end();
-        applied = LogPosition.START;
-        synced = LogPosition.START;
+        applied = WalPosition.START;
+        synced = WalPosition.START;
         confirmed = null;
     }
 
@@ -243,7 +243,7 @@ public final class ReplicationReceiver implements Closeable {
                 disconnect(reason, lasting ? REFUSED_NANOS : RETRY_NANOS);
             case ReplicationMessage.SnapshotBytes(byte[] bytes) -> addToCopy(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) when welcome != null && copy == null -> records.add(bytes);
-            case ReplicationMessage.Sent(LogPosition end, boolean current, OptionalLong offsetMillis) -> {
+            case ReplicationMessage.Sent(WalPosition end, boolean current, OptionalLong offsetMillis) -> {
                 offsetMillis.ifPresent(node::clockOffset);
                 reached(end, current);
             }
@@ -297,7 +297,7 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void keepCopied(SequenceVector completeAt) throws IOException {
+    private void keepCopied(ShardSequenceVector completeAt) throws IOException {
         ReplicaOfState copied = following.copied(completeAt);
         copied.write(source.files(), source.directory());
         following = copied;
@@ -368,7 +368,7 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
-    private void reached(LogPosition end, boolean current) throws IOException {
+    private void reached(WalPosition end, boolean current) throws IOException {
         if (welcome == null || copy != null) {
             // The primary is still preparing or sending the snapshot.
             return;

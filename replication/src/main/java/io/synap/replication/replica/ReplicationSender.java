@@ -2,11 +2,11 @@ package io.synap.replication.replica;
 
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.corruption.CorruptDataException;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.LogTrimmedException;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalTailer;
+import io.synap.replication.log.WalTrimmedException;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
 import java.io.Closeable;
@@ -55,7 +55,7 @@ public final class ReplicationSender implements Closeable {
 
     private @Nullable ReplicaProgress replica;
     private @Nullable SnapshotSender snapshot;
-    private @Nullable OperationLogTailer tailer;
+    private @Nullable WalTailer tailer;
     /** Whether the tailer is at a record that was not sent completely, and how much of it was. */
     private boolean inRecord;
 
@@ -68,13 +68,13 @@ public final class ReplicationSender implements Closeable {
     private long firstMillis;
 
     /** The end of the log when it was last looked at. It is looked at again when everything before this was sent. */
-    private LogPosition end = LogPosition.START;
+    private WalPosition end = WalPosition.START;
 
     private boolean atEnd = true;
     /** Everything before this log position of the process is before that end. */
     private long included;
 
-    private LogPosition announced = LogPosition.START;
+    private WalPosition announced = WalPosition.START;
     private long announcedWritten = ReplicaProgress.NOTHING;
     /** The log position up to which the replica was asked to sync. */
     private long syncAsked;
@@ -84,7 +84,7 @@ public final class ReplicationSender implements Closeable {
     private boolean copySent;
     private boolean over;
     /** The history that the replica knows as the current one. */
-    private @Nullable HistoryId history;
+    private @Nullable ReplicationHistoryId history;
 
     /** @param nonce random bytes */
     public ReplicationSender(
@@ -123,7 +123,7 @@ public final class ReplicationSender implements Closeable {
             heardNanos = timing.nanos().getAsLong();
             switch (next) {
                 case ReplicationMessage.Hello hello -> handshake(hello);
-                case ReplicationMessage.Acknowledged(LogPosition applied, LogPosition synced) ->
+                case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
                     confirm(applied, synced);
                 default -> throw new IOException("the replica has sent an unexpected message");
             }
@@ -143,7 +143,7 @@ public final class ReplicationSender implements Closeable {
                 return sendSnapshot(snapshot);
             }
             return tailer == null ? HEARTBEAT_NANOS : sendLog(tailer);
-        } catch (LogTrimmedException trimmed) {
+        } catch (WalTrimmedException trimmed) {
             return tooSlow();
         } catch (CorruptDataException damaged) {
             LOG.error("the log cannot be read for a replica, which receives a copy instead: {}", damaged.describe());
@@ -191,23 +191,23 @@ public final class ReplicationSender implements Closeable {
         over = true;
     }
 
-    private void accept(ReplicationMessage.Hello hello, @Nullable SequenceVector common) throws IOException {
+    private void accept(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) throws IOException {
         if (hello.asks()) {
-            welcome(hello, null, SequenceVector.ZERO);
+            welcome(hello, null, ShardSequenceVector.ZERO);
             over = true;
             return;
         }
         boolean contained = common != null && common.equals(hello.sequences());
         boolean readable = !replicas.takeFullSyncRequest(hello.name());
-        OperationLogTailer from = contained && readable ? follow(hello.sequences()) : null;
-        SequenceVector shared = common == null ? SequenceVector.ZERO : common;
+        WalTailer from = contained && readable ? follow(hello.sequences()) : null;
+        ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
         // A replica that needs a full sync right after one can have found it damaged.
         boolean fresh = !readable || replicas.wasSentCopy(hello.name());
         ReplicaProgress opened = new ReplicaProgress(
                 hello.name(),
                 channel.link().peer(),
                 hello.clientPorts(),
-                from == null ? LogPosition.START : from.start(),
+                from == null ? WalPosition.START : from.start(),
                 shared.total(),
                 timing.stateMillis().getAsLong());
         replica = opened;
@@ -225,10 +225,10 @@ public final class ReplicationSender implements Closeable {
         }
     }
 
-    private @Nullable OperationLogTailer follow(SequenceVector sequences) {
+    private @Nullable WalTailer follow(ShardSequenceVector sequences) {
         try {
             return source.log().follow(sequences);
-        } catch (LogTrimmedException trimmed) {
+        } catch (WalTrimmedException trimmed) {
             return null;
         }
     }
@@ -238,7 +238,7 @@ public final class ReplicationSender implements Closeable {
         return over;
     }
 
-    private void welcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, SequenceVector common) {
+    private void welcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
         StorageManifest histories = new StorageManifest(
                 source.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
         history = histories.history().id();
@@ -254,7 +254,7 @@ public final class ReplicationSender implements Closeable {
                 offset()));
     }
 
-    private void confirm(LogPosition applied, LogPosition synced) throws IOException {
+    private void confirm(WalPosition applied, WalPosition synced) throws IOException {
         ReplicaProgress opened = replica;
         if (opened == null) {
             throw new IOException("the replica has sent no handshake");
@@ -304,7 +304,7 @@ public final class ReplicationSender implements Closeable {
         replicas.sent(bytes);
     }
 
-    private long sendLog(OperationLogTailer log) throws IOException {
+    private long sendLog(WalTailer log) throws IOException {
         ReplicaProgress to = Objects.requireNonNull(replica);
         boolean looked = atEnd;
         if (looked) {
@@ -351,7 +351,7 @@ public final class ReplicationSender implements Closeable {
         // In this order, so that the stored positions include the others.
         long synced = source.log().synced();
         long written = source.log().written();
-        LogPosition stored = source.log().storedEnd();
+        WalPosition stored = source.log().storedEnd();
         end = source.log().readableEnd();
         included = stored.isAfter(end) ? synced : written;
         atEnd = false;
@@ -369,7 +369,7 @@ public final class ReplicationSender implements Closeable {
     /**
      * Fills a frame with whole records, or with a part of one that is larger than a frame, after its header.
      */
-    private int fill(byte[] frame, OperationLogTailer log) throws IOException {
+    private int fill(byte[] frame, WalTailer log) throws IOException {
         int filled = ReplicationChannel.HEADER_BYTES;
         while (inRecord || log.nextRecord(end)) {
             inRecord = true;
@@ -393,7 +393,7 @@ public final class ReplicationSender implements Closeable {
     }
 
     /** Tells the replica how far it has everything, which it acknowledges. */
-    private void sendPosition(ReplicaProgress to, LogPosition until, long written) {
+    private void sendPosition(ReplicaProgress to, WalPosition until, long written) {
         if (until.isAfter(announced)) {
             to.sent(
                     until,

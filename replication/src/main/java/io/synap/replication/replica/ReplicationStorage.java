@@ -2,7 +2,7 @@ package io.synap.replication.replica;
 
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
@@ -18,7 +18,7 @@ public record ReplicationStorage(
         ManifestStore manifest,
         long hashSeed) {
     /** The present position. Each shard is read by itself, so it is not the position of one moment. */
-    public SequenceVector sequences() {
-        return SequenceVector.of(machine::sequence);
+    public ShardSequenceVector sequences() {
+        return ShardSequenceVector.of(machine::sequence);
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
-import io.synap.replication.files.StoredFile;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.Closeable;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class SnapshotSender implements Closeable {
     private final FileIoBuffer buffer = new FileIoBuffer(CHUNK_BYTES);
 
     private @Nullable CompletableFuture<SnapshotInfo> fresh;
-    private @Nullable StoredFile file;
+    private @Nullable FileHandle file;
     private @Nullable SnapshotInfo opened;
     private long bytes;
     private long sent;
@@ -61,7 +61,7 @@ final class SnapshotSender implements Closeable {
 
     private boolean isUseful(SnapshotInfo info) {
         long first = source.log().segmentsFrom(info.sequences()).getFirst();
-        return source.log().bytesAfter(new LogPosition(first, 0)) <= Math.max(SHORT_LOG_BYTES, info.bytes());
+        return source.log().bytesAfter(new WalPosition(first, 0)) <= Math.max(SHORT_LOG_BYTES, info.bytes());
     }
 
     private void takeFresh() {
@@ -94,7 +94,7 @@ final class SnapshotSender implements Closeable {
 
     /** The next bytes; none at the end, and null while the snapshot is being taken. */
     byte @Nullable [] next() throws IOException {
-        StoredFile open = file;
+        FileHandle open = file;
         if (open == null) {
             CompletableFuture<SnapshotInfo> taken = fresh;
             if (taken != null && taken.isDone()) {

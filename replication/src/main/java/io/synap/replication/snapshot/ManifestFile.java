@@ -4,9 +4,9 @@ import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.ChecksummedTextFile;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,18 +91,18 @@ public final class ManifestFile {
         ReplicationHistory.Origin origin = words[3].equals("founded")
                 ? new ReplicationHistory.Origin.Initial()
                 : new ReplicationHistory.Origin.Branched(
-                        HistoryId.parse(words[5]),
-                        SequenceVector.parse(words[6]),
+                        ReplicationHistoryId.parse(words[5]),
+                        ShardSequenceVector.parse(words[6]),
                         ReplicationHistory.Cause.valueOf(words[4]));
-        return new ReplicationHistory(HistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
+        return new ReplicationHistory(ReplicationHistoryId.parse(words[1]), origin, Long.parseLong(words[2]));
     }
 
     private static SnapshotInfo parseSnapshot(String[] words) {
         return new SnapshotInfo(
                 Long.parseLong(words[1]),
-                HistoryId.parse(words[2]),
+                ReplicationHistoryId.parse(words[2]),
                 Long.parseLong(words[3]),
                 Long.parseLong(words[4]),
-                SequenceVector.parse(words[5]));
+                ShardSequenceVector.parse(words[5]));
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.replication.snapshot;
 
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
 
 /**
@@ -10,7 +10,8 @@ import java.nio.file.Path;
  * @param number ascending, part of the file's name
  * @param takenMillis milliseconds since 1970
  */
-public record SnapshotInfo(long number, HistoryId history, long takenMillis, long bytes, SequenceVector sequences) {
+public record SnapshotInfo(
+        long number, ReplicationHistoryId history, long takenMillis, long bytes, ShardSequenceVector sequences) {
     public String fileName() {
         return "snapshot-%016d.snapshot".formatted(number);
     }

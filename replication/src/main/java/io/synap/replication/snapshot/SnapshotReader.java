@@ -4,11 +4,11 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.snapshot.SnapshotFormat.Entry;
 import java.io.Closeable;
 import java.io.IOException;
@@ -27,7 +27,7 @@ public final class SnapshotReader implements Closeable {
     private static final int BUFFER_BYTES = (1 << 20) + 4096;
 
     private final Path path;
-    private final StoredFile file;
+    private final FileHandle file;
     private final SnapshotInfo info;
     private final int salt;
     private final List<Entry> entries;
@@ -41,11 +41,11 @@ public final class SnapshotReader implements Closeable {
             readHeader(buffer, size);
             this.salt = RawMemory.getInt(buffer.address() + 12);
             long number = RawMemory.getLong(buffer.address() + 16);
-            HistoryId history =
-                    new HistoryId(RawMemory.getLong(buffer.address() + 24), RawMemory.getLong(buffer.address() + 32));
+            ReplicationHistoryId history = new ReplicationHistoryId(
+                    RawMemory.getLong(buffer.address() + 24), RawMemory.getLong(buffer.address() + 32));
             long taken = RawMemory.getLong(buffer.address() + 40);
             this.entries = readFooter(buffer, size);
-            SequenceVector sequences = SequenceVector.of(
+            ShardSequenceVector sequences = ShardSequenceVector.of(
                     entries.stream().mapToLong(Entry::sequence).toArray());
             this.info = new SnapshotInfo(number, history, taken, size, sequences);
         } catch (IOException | RuntimeException e) {

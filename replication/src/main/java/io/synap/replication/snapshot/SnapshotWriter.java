@@ -3,11 +3,11 @@ package io.synap.replication.snapshot;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardImage;
-import io.synap.replication.files.Checksum;
+import io.synap.replication.files.Crc32cChecksum;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
-import io.synap.replication.files.StoredFile;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.snapshot.SnapshotFormat.Entry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.List;
 final class SnapshotWriter implements AutoCloseable {
     private static final int BUFFER_BYTES = 1 << 20;
 
-    private final StoredFile file;
+    private final FileHandle file;
     private final int salt;
     private final SnapshotThrottle throttle;
     private final FileIoBuffer buffer = new FileIoBuffer(BUFFER_BYTES);
@@ -27,13 +27,13 @@ final class SnapshotWriter implements AutoCloseable {
     private int buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
     private long blocks;
 
-    SnapshotWriter(StoredFile file, int salt, SnapshotThrottle throttle) {
+    SnapshotWriter(FileHandle file, int salt, SnapshotThrottle throttle) {
         this.file = file;
         this.salt = salt;
         this.throttle = throttle;
     }
 
-    void begin(long number, HistoryId history, long takenMillis) throws IOException {
+    void begin(long number, ReplicationHistoryId history, long takenMillis) throws IOException {
         long at = buffer.address();
         RawMemory.putLong(at, SnapshotFormat.MAGIC);
         RawMemory.putInt(at + 8, SnapshotFormat.VERSION);
@@ -93,13 +93,13 @@ final class SnapshotWriter implements AutoCloseable {
         if (length > Integer.MAX_VALUE) {
             throw new IOException("an image returned a slice of " + length + " bytes");
         }
-        putBlockHeader(new Checksum(address, length), address, (int) length);
+        putBlockHeader(new Crc32cChecksum(address, length), address, (int) length);
         file.write(offset, buffer.address(), SnapshotFormat.BLOCK_HEADER_BYTES);
         file.write(offset + SnapshotFormat.BLOCK_HEADER_BYTES, address, length);
         finishBlock((int) length);
     }
 
-    private void putBlockHeader(Checksum checksum, long items, int length) {
+    private void putBlockHeader(Crc32cChecksum checksum, long items, int length) {
         int crc = checksum.of(items, length);
         RawMemory.putInt(buffer.address(), length);
         RawMemory.putInt(buffer.address() + 4, SnapshotFormat.blockChecksum(crc, length, salt, offset));
@@ -137,8 +137,9 @@ final class SnapshotWriter implements AutoCloseable {
         return end + SnapshotFormat.FOOTER_BYTES;
     }
 
-    SequenceVector sequences() {
-        return SequenceVector.of(entries.stream().mapToLong(Entry::sequence).toArray());
+    ShardSequenceVector sequences() {
+        return ShardSequenceVector.of(
+                entries.stream().mapToLong(Entry::sequence).toArray());
     }
 
     @Override

@@ -1,14 +1,14 @@
 package io.synap.replication.snapshot;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.StateMachine;
 import io.synap.protocol.thread.Threads;
 import io.synap.replication.files.FileErrors;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import java.io.IOException;
@@ -78,7 +78,7 @@ public final class Snapshotter implements AutoCloseable {
     private volatile boolean awaitingLog;
     private volatile @Nullable Throwable lastFailure;
     private volatile int failuresInARow;
-    private volatile Predicate<SequenceVector> logged = sequences -> true;
+    private volatile Predicate<ShardSequenceVector> logged = sequences -> true;
     private volatile boolean running;
     private volatile long lastDurationNanos;
 
@@ -210,7 +210,7 @@ public final class Snapshotter implements AutoCloseable {
      * Sets whether the log contains everything up to these sequences. Otherwise it is taken to contain what the state
      * does; but in a cluster the state can be ahead of the commit index, and no snapshot may show that.
      */
-    public void setCommitCheck(Predicate<SequenceVector> contained) {
+    public void setCommitCheck(Predicate<ShardSequenceVector> contained) {
         logged = contained;
     }
 
@@ -378,7 +378,7 @@ public final class Snapshotter implements AutoCloseable {
         if (files.exists(aside)) {
             files.delete(aside);
         }
-        try (StoredFile file = files.create(aside);
+        try (FileHandle file = files.create(aside);
                 SnapshotWriter writer = new SnapshotWriter(file, random.nextInt(), throttle())) {
             var history = manifest.manifest().history().id();
             writer.begin(number, history, takenMillis);
@@ -397,7 +397,7 @@ public final class Snapshotter implements AutoCloseable {
             try (ShardImage image = machine.openImage(shard)) {
                 writer.writeShard(image);
                 return;
-            } catch (ImageOverrunException e) {
+            } catch (ShardImageOverrunException e) {
                 if (attempt == options.attemptsPerShard()) {
                     throw e;
                 }
@@ -407,7 +407,7 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Waits until the log contains everything that a snapshot shows. */
-    private void awaitOperations(SequenceVector sequences) throws IOException {
+    private void awaitOperations(ShardSequenceVector sequences) throws IOException {
         try {
             synchronized (logSynced) {
                 while (!logged.test(sequences)) {
@@ -473,8 +473,8 @@ public final class Snapshotter implements AutoCloseable {
     private void retire(StorageManifest now) throws IOException {
         SnapshotFiles.retire(files, directory, now);
         // If there is only one snapshot, the alternative is an empty state and the whole log.
-        SequenceVector needed = now.snapshots().size() < 2
-                ? SequenceVector.ZERO
+        ShardSequenceVector needed = now.snapshots().size() < 2
+                ? ShardSequenceVector.ZERO
                 : now.snapshots().getLast().sequences();
         int trimmed = log.trim(needed);
         LOG.debug("{} log segments deleted", trimmed);

@@ -1,9 +1,9 @@
 package io.synap.replication.snapshot;
 
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,8 +41,8 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
      * Whether the current history contains everything up to these sequences of another history. This is the case if it
      * is the same one, or branched off from it at or after these sequences.
      */
-    public boolean continues(HistoryId id, SequenceVector sequences) {
-        HistoryId wanted = history().id();
+    public boolean continues(ReplicationHistoryId id, ShardSequenceVector sequences) {
+        ReplicationHistoryId wanted = history().id();
         for (int i = histories.size() - 1; i >= 0; i--) {
             ReplicationHistory each = histories.get(i);
             if (!each.id().equals(wanted)) {
@@ -61,8 +61,8 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /** Whether the current history has branched off another one, directly or through others. */
-    public boolean descendsFrom(HistoryId id) {
-        return !history().id().equals(id) && continues(id, SequenceVector.ZERO);
+    public boolean descendsFrom(ReplicationHistoryId id) {
+        return !history().id().equals(id) && continues(id, ShardSequenceVector.ZERO);
     }
 
     /**
@@ -72,8 +72,9 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
      * @param present the position of this directory
      * @param copied the position of the copy
      */
-    public @Nullable SequenceVector common(SequenceVector present, StorageManifest copy, SequenceVector copied) {
-        Map<HistoryId, SequenceVector> own = reached(present);
+    public @Nullable ShardSequenceVector common(
+            ShardSequenceVector present, StorageManifest copy, ShardSequenceVector copied) {
+        Map<ReplicationHistoryId, ShardSequenceVector> own = reached(present);
         return copy.reached(copied).entrySet().stream()
                 .filter(each -> own.containsKey(each.getKey()))
                 .map(each -> each.getValue().min(Objects.requireNonNull(own.get(each.getKey()))))
@@ -82,10 +83,10 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /** The sequences reached in the current history and in its ancestors, the latest first. */
-    private Map<HistoryId, SequenceVector> reached(SequenceVector present) {
-        Map<HistoryId, SequenceVector> reached = new LinkedHashMap<>();
-        HistoryId wanted = history().id();
-        SequenceVector until = present;
+    private Map<ReplicationHistoryId, ShardSequenceVector> reached(ShardSequenceVector present) {
+        Map<ReplicationHistoryId, ShardSequenceVector> reached = new LinkedHashMap<>();
+        ReplicationHistoryId wanted = history().id();
+        ShardSequenceVector until = present;
         for (ReplicationHistory each : histories.reversed()) {
             if (each.id().equals(wanted)) {
                 reached.put(each.id(), until);
@@ -126,8 +127,9 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
      *
      * @param ofLog in chronological order
      */
-    public Optional<HistoryId> unknownHistory(List<HistoryId> ofLog) {
-        Set<HistoryId> known = histories.stream().map(ReplicationHistory::id).collect(Collectors.toSet());
+    public Optional<ReplicationHistoryId> unknownHistory(List<ReplicationHistoryId> ofLog) {
+        Set<ReplicationHistoryId> known =
+                histories.stream().map(ReplicationHistory::id).collect(Collectors.toSet());
         long forgotten = histories.size() < HISTORIES_MAX
                 ? 0
                 : ofLog.stream().takeWhile(id -> !known.contains(id)).count();
@@ -136,7 +138,7 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
 
     /** Whether this is a copy that no server has used yet. */
     public boolean isCopy() {
-        return history().id().equals(HistoryId.NONE);
+        return history().id().equals(ReplicationHistoryId.NONE);
     }
 
     /** The manifest for a copy of the directory. The server that uses the copy starts a new history. */
@@ -144,7 +146,11 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
         long sinceMillis = history().startedMillis();
         return isCopy()
                 ? this
-                : branched(HistoryId.NONE, SequenceVector.ZERO, ReplicationHistory.Cause.RESTORE, sinceMillis);
+                : branched(
+                        ReplicationHistoryId.NONE,
+                        ShardSequenceVector.ZERO,
+                        ReplicationHistory.Cause.RESTORE,
+                        sinceMillis);
     }
 
     /** The manifest of the directory from which this one was copied; itself if it is no copy. */
@@ -154,7 +160,7 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
 
     /** Starts a new history, which contains everything up to these sequences of the current one. */
     public StorageManifest branched(
-            HistoryId id, SequenceVector sequences, ReplicationHistory.Cause cause, long nowMillis) {
+            ReplicationHistoryId id, ShardSequenceVector sequences, ReplicationHistory.Cause cause, long nowMillis) {
         List<ReplicationHistory> longer = new ArrayList<>(original().histories);
         ReplicationHistory.Origin origin =
                 new ReplicationHistory.Origin.Branched(longer.getLast().id(), sequences, cause);

@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /** An open file of the simulated file system. Thread-safe by the file system's lock. */
-final class SimulatedFile implements StoredFile {
+final class SimulatedFile implements FileHandle {
     private static final int SECTOR = 512;
 
     /** The content of a file: sectors that are not all zero, and the durable ones. */

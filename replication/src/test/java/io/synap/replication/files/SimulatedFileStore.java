@@ -45,7 +45,7 @@ public final class SimulatedFileStore implements FileStore {
     private long writes;
 
     @Override
-    public synchronized StoredFile create(Path file) throws IOException {
+    public synchronized FileHandle create(Path file) throws IOException {
         check();
         if (names.containsKey(file)) {
             throw new FileAlreadyExistsException(file.toString());
@@ -65,12 +65,12 @@ public final class SimulatedFileStore implements FileStore {
     }
 
     @Override
-    public synchronized StoredFile open(Path file) throws IOException {
+    public synchronized FileHandle open(Path file) throws IOException {
         return new SimulatedFile(this, file, find(file), epoch, true);
     }
 
     @Override
-    public synchronized StoredFile openForReading(Path file) throws IOException {
+    public synchronized FileHandle openForReading(Path file) throws IOException {
         return new SimulatedFile(this, file, find(file), epoch, false);
     }
 

@@ -11,8 +11,8 @@ import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -44,18 +44,18 @@ final class ReplicatedLogTest {
         private long time;
 
         Member(long seed) throws IOException {
-            LogOptions options = new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
-            own = LogFiles.open(
+            WalOptions options = new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
+            own = WalFiles.open(
                     new SimulatedFileStore(),
                     TestNode.DIRECTORY,
                     options,
-                    HistoryId.random(new Random(seed)),
+                    ReplicationHistoryId.random(new Random(seed)),
                     1,
                     List.of(),
-                    SequenceVector.ZERO,
+                    ShardSequenceVector.ZERO,
                     Clock.systemUTC(),
                     new Random(seed));
-            log = new ReplicatedLog(own, options, SequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
+            log = new ReplicatedLog(own, options, ShardSequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
         }
 
         /** Executes a write as a leader does; returns the position that it waits for. */
@@ -81,7 +81,7 @@ final class ReplicatedLogTest {
             }
         }
 
-        private void replay(RecordBuilder record) {
+        private void replay(WalRecordBuilder record) {
             for (int i = 0; i < record.count(); i++) {
                 state.replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
             }

@@ -7,8 +7,8 @@ import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.List;
@@ -22,20 +22,20 @@ final class RequestedSyncTest {
     @ParameterizedTest
     @EnumSource(FsyncPolicy.class)
     void itWaitsForAnAppendThatIsStillBeingCopied(FsyncPolicy policy) throws IOException {
-        LogOptions options = new LogOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3_600_000);
+        WalOptions options = new WalOptions(policy, 16 << 10, 1 << 10, 4, 32 << 10, 8 << 10, 3_600_000);
         try (FileIoBuffer operation = new FileIoBuffer(1 << 10);
-                OperationLog log = LogFiles.open(
+                OperationLog log = WalFiles.open(
                         new SimulatedFileStore(),
                         TestNode.DIRECTORY,
                         options,
-                        HistoryId.random(new Random(1)),
+                        ReplicationHistoryId.random(new Random(1)),
                         1,
                         List.of(),
-                        SequenceVector.ZERO,
+                        ShardSequenceVector.ZERO,
                         Clock.systemUTC(),
                         new Random(2))) {
             int length = OperationCodec.encode(TestOperations.set("key", new byte[100]), operation.address());
-            RecordBuilder slow = new RecordBuilder().begin(1).add(1, 1, operation.address(), length);
+            WalRecordBuilder slow = new WalRecordBuilder().begin(1).add(1, 1, operation.address(), length);
             long claimed = log.ring.claim((int) slow.bytes());
             long position = log.append(2, 1, 1, operation.address(), length);
             log.requestSync();

@@ -8,11 +8,11 @@ import io.synap.replication.TestOperations;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
-import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalRecordBuilder;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** A member in this process that reaches the others by loopback. The test decides what it does when it is elected. Thread-safe. */
 final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseable {
     private static final int SHARD = 1;
-    private static final LogOptions LOG = new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 1 << 20, 1 << 20, 1_000);
+    private static final WalOptions LOG = new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 1 << 20, 1 << 20, 1_000);
 
     final String name;
     final ReplicatedLog log;
@@ -57,7 +57,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
     InProcessRaftMember(List<ClusterMember> members, String name, Path folder) throws IOException {
         this.name = name;
         node = new TestNode(folder.resolve(name), watchedFiles(), TestNode.options(FsyncPolicy.OS), 1);
-        log = new ReplicatedLog(node.log(), LOG, SequenceVector.ZERO, 0);
+        log = new ReplicatedLog(node.log(), LOG, ShardSequenceVector.ZERO, 0);
         log.onStepDown(deposed::complete);
         consensus = RaftNode.start(
                 new RaftGroupClient(members, null),
@@ -95,7 +95,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
         return (FileStore) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, watch);
     }
 
-    private void replay(RecordBuilder record) {
+    private void replay(WalRecordBuilder record) {
         var _ = mayApply.join();
         var _ = log.appendReplayed(record);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every event in every state, and the state after a restart. */
 final class MemberStateMachineTest {
-    private static final AppliedIndex APPLIED = new AppliedIndex(3, 40, 3, 1, SequenceVector.ZERO);
+    private static final AppliedIndex APPLIED = new AppliedIndex(3, 40, 3, 1, ShardSequenceVector.ZERO);
 
     @TempDir
     Path folder;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import io.synap.replication.replica.ClientPorts;
 import java.util.Map;
@@ -27,8 +27,8 @@ final class MemberStatusTest {
                 3,
                 !hasPlace,
                 new ClusterTime(4, -5, 6, hasPlace),
-                hasPlace ? new AppliedIndex(7, 8, 9, 10, SequenceVector.ZERO) : null,
-                SequenceVector.ZERO,
+                hasPlace ? new AppliedIndex(7, 8, 9, 10, ShardSequenceVector.ZERO) : null,
+                ShardSequenceVector.ZERO,
                 capabilities);
         String text = LegacyRpcCodec.printResponse(MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(memberStatus))

@@ -3,7 +3,7 @@ package io.synap.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.clock.ClusterTime;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.v1.MembershipProtos.DivergenceReport;
 import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
@@ -33,7 +33,7 @@ final class MembershipRpcCodecTest {
     private static final String FIRST_STATUS = "1 2 secret 3 " + SEQUENCES + " 4 -5 6 true\n\n" + CAPABILITIES_TEXT;
 
     static List<Rpc> rpcs() {
-        SpareStatus spare = new SpareStatus(new ClusterMember("s", "[::1]:7"), true, -1, CAPABILITIES);
+        SpareNodeStatus spare = new SpareNodeStatus(new ClusterMember("s", "[::1]:7"), true, -1, CAPABILITIES);
         String spareText = "s@[::1]:7 true -1\n" + CAPABILITIES_TEXT;
         MatchIndexes indexes = new MatchIndexes();
         indexes.acknowledge("a", 7);
@@ -81,7 +81,7 @@ final class MembershipRpcCodecTest {
                 statusRpc(null, head),
                 statusRpc(new AppliedIndex(7, 8, 9, 10, null), applied),
                 statusRpc(
-                        new AppliedIndex(7, 8, 9, 10, SequenceVector.parse(SEQUENCES)),
+                        new AppliedIndex(7, 8, 9, 10, ShardSequenceVector.parse(SEQUENCES)),
                         applied + "sequences " + SEQUENCES + "\n"));
     }
 
@@ -155,7 +155,7 @@ final class MembershipRpcCodecTest {
                 .build();
     }
 
-    private static MemberResponse spares(SpareStatus... spares) {
+    private static MemberResponse spares(SpareNodeStatus... spares) {
         return MemberResponse.newBuilder()
                 .setSpares(MembershipRpcCodec.toProto(List.of(spares)))
                 .build();
@@ -173,7 +173,7 @@ final class MembershipRpcCodecTest {
                 requiresToken,
                 new ClusterTime(4, -5, 6, true),
                 applied,
-                SequenceVector.parse(SEQUENCES),
+                ShardSequenceVector.parse(SEQUENCES),
                 CAPABILITIES);
         return MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(status))

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.replication.TestNode;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,7 +23,7 @@ final class RaftNodeTest {
     @Test
     void noClusterIsBootstrappedOnOtherData() throws IOException {
         try (TestNode node = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
-                ReplicatedLog log = new ReplicatedLog(node.log(), LogOptions.empty(), SequenceVector.ZERO, 0)) {
+                ReplicatedLog log = new ReplicatedLog(node.log(), WalOptions.empty(), ShardSequenceVector.ZERO, 0)) {
             node.set(1, "key", new byte[1]);
             assertThatThrownBy(() -> start(1, node, log)).hasMessageContaining("has data from before the cluster");
         }
@@ -33,7 +33,7 @@ final class RaftNodeTest {
     void aPortThatIsInUseIsReported(@TempDir Path folder) throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1);
-                ReplicatedLog log = new ReplicatedLog(node.log(), LogOptions.empty(), SequenceVector.ZERO, 0)) {
+                ReplicatedLog log = new ReplicatedLog(node.log(), WalOptions.empty(), ShardSequenceVector.ZERO, 0)) {
             assertThatThrownBy(() -> start(taken.getLocalPort(), node, log))
                     .hasMessageContainingAll("127.0.0.1:" + taken.getLocalPort(), "in use", "cluster.nodes");
         }

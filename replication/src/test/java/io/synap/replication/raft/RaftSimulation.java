@@ -1,7 +1,7 @@
 package io.synap.replication.raft;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.replication.raft.SimulatedMember.Awaited;
 import io.synap.replication.raft.SimulatedMember.Entry;
 import io.synap.replication.replica.RandomWorkload;
@@ -149,7 +149,8 @@ final class RaftSimulation implements AutoCloseable {
                     each.read(lastConfirmed);
                     // The engines have the seed 1.
                     each.check(
-                            lastConfirmed, new DigestSample(random.nextInt(2), random.nextInt(3), random.nextInt(4)));
+                            lastConfirmed,
+                            new ShardDigestRange(random.nextInt(2), random.nextInt(3), random.nextInt(4)));
                 }
             }
             default -> {
@@ -320,7 +321,7 @@ final class RaftSimulation implements AutoCloseable {
         followers().forEach(each -> each.compared = 0);
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             for (SimulatedMember each : members) {
-                each.check(shard, DigestSample.ALL);
+                each.check(shard, ShardDigestRange.ALL);
             }
         }
         for (int i = 0; followers().stream().anyMatch(each -> each.compared < HashSlots.SHARDS); i++) {

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.replication.TestNode;
 import io.synap.replication.TestOperations;
-import io.synap.replication.backup.Backup;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.FileIoBuffer;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -37,14 +37,14 @@ import org.junit.jupiter.api.Test;
 final class RaftStateMachineTest {
     private static final long TERM = 2;
     private static final int LARGE_BYTES = 2 << 20;
-    private static final LogOptions LOG =
-            new LogOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
+    private static final WalOptions LOG =
+            new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
 
     private final SimulatedFileStore files = new SimulatedFileStore();
     private final TestNode leader = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
     private final TestNode member = new TestNode(files, FsyncPolicy.OS, 2);
-    private final ReplicatedLog leading = new ReplicatedLog(leader.log(), LOG, SequenceVector.ZERO, 0);
-    private final ReplicatedLog log = new ReplicatedLog(member.log(), LOG, SequenceVector.ZERO, 0);
+    private final ReplicatedLog leading = new ReplicatedLog(leader.log(), LOG, ShardSequenceVector.ZERO, 0);
+    private final ReplicatedLog log = new ReplicatedLog(member.log(), LOG, ShardSequenceVector.ZERO, 0);
     private final BlockingQueue<byte[]> proposed = new LinkedBlockingQueue<>(100);
     private final List<String> told = new ArrayList<>();
     private final RaftStateMachine state = new RaftStateMachine(
@@ -117,8 +117,8 @@ final class RaftStateMachineTest {
         assertThat(state.checkpoint()).isEqualTo(1);
         Path backup = Path.of("/backup");
         Path restored = Path.of("/restored");
-        Backup.create(member.persistence(), files, backup);
-        Restore.restore(backup, restored, files, Clock.systemUTC(), new Random(1));
+        BackupCreator.create(member.persistence(), files, backup);
+        BackupRestorer.restore(backup, restored, files, Clock.systemUTC(), new Random(1));
         assertThat(AppliedIndex.read(files, TestNode.DIRECTORY)).isNotNull();
         assertThat(AppliedIndex.read(files, backup)).isNull();
         assertThat(AppliedIndex.read(files, restored)).isNull();

@@ -4,24 +4,24 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.clock.ClusterTime;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
-import io.synap.replication.log.RecordBuilder;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.ShardDigest;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
@@ -57,8 +57,8 @@ final class SimulatedMember {
     /** Nobody else, because the world carries the entries. */
     static final RaftGroupClient ALONE = new RaftGroupClient(List.of(new ClusterMember("a", "127.0.0.1:1")), null);
 
-    private static final LogOptions LOG =
-            new LogOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
+    private static final WalOptions LOG =
+            new WalOptions(FsyncPolicy.OS, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1_000).inSteps();
 
     final String name;
     // What survives: the Raft log is always durable.
@@ -118,7 +118,7 @@ final class SimulatedMember {
     // --- Life ---
 
     void start() throws IOException {
-        StorageEngine loaded = new StorageEngine(new EngineOptions(1, AccessTracking.NONE, 1 << 20));
+        StorageEngine loaded = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1 << 20));
         engine = loaded;
         persistence = NodePersistence.open(
                 DIRECTORY,
@@ -158,9 +158,9 @@ final class SimulatedMember {
         }
     }
 
-    private SequenceVector sequences() {
+    private ShardSequenceVector sequences() {
         Arrays.setAll(executed, engine()::sequence);
-        return SequenceVector.of(executed);
+        return ShardSequenceVector.of(executed);
     }
 
     /** Ends the process: cleanly, by a crash, or by a power cut. */
@@ -212,7 +212,7 @@ final class SimulatedMember {
         byte[] content = entry.content();
         if (content == null) {
             if (leads && entry.term() == term && serves == 0 && !restartWanted) {
-                // As ClusterMembership does, once everything before was applied.
+                // As ClusterMemberRuntime does, once everything before was applied.
                 serves = term;
                 log().becomeLeader(term, proposed -> world.propose(this, proposed));
             }
@@ -248,7 +248,7 @@ final class SimulatedMember {
                 .build();
     }
 
-    private void replay(RecordBuilder record) {
+    private void replay(WalRecordBuilder record) {
         for (int i = 0; i < record.count(); i++) {
             engine().replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
             world.committed(
@@ -262,7 +262,7 @@ final class SimulatedMember {
     // --- Comparisons ---
 
     /** Lets the other members compare a shard with that of this leader. */
-    void check(int index, DigestSample sample) {
+    void check(int index, ShardDigestRange sample) {
         if (serves != 0 && isUp() && log().hasCapacity(ShardDigest.BYTES)) {
             Shard shard = engine().shard(index);
             log().append(new ShardDigest(index, shard.sequence(), sample, shard.digest(sample), shard.time()));
@@ -292,7 +292,7 @@ final class SimulatedMember {
         Shard shard = engine().shard(index);
         shard.lock();
         try {
-            shard.apply(target, world.now(), outcome, ValueSink.NONE);
+            shard.apply(target, world.now(), outcome, OperationResultSink.NONE);
             if (outcome.applied()) {
                 long sequence = shard.sequence() + world.errorOfSequence();
                 positions[index] = log().append(index, sequence, shard.time(), target, length);

@@ -2,8 +2,8 @@ package io.synap.replication.replica;
 
 import io.synap.protocol.HashSlots;
 import io.synap.replication.history.ReplicationHistory;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.StorageManifest;
 import java.nio.ByteBuffer;
@@ -25,9 +25,9 @@ final class MessageForger {
             return frame;
         }
         ByteBuffer changed = ByteBuffer.wrap(frame.clone());
-        LogPosition applied = everything
-                ? new LogPosition(Long.MAX_VALUE, 0)
-                : new LogPosition(changed.getLong(APPLIED), changed.getLong(APPLIED + 8));
+        WalPosition applied = everything
+                ? new WalPosition(Long.MAX_VALUE, 0)
+                : new WalPosition(changed.getLong(APPLIED), changed.getLong(APPLIED + 8));
         for (int at = APPLIED; at <= APPLIED + POSITION_BYTES; at += POSITION_BYTES) {
             changed.putLong(at, applied.segment()).putLong(at + 8, applied.offset());
         }
@@ -45,7 +45,7 @@ final class MessageForger {
                         ? new ReplicationHistory(
                                 each.id(),
                                 new ReplicationHistory.Origin.Branched(
-                                        from.parent(), SequenceVector.of(all), from.cause()),
+                                        from.parent(), ShardSequenceVector.of(all), from.cause()),
                                 each.startedMillis())
                         : each)
                 .toList();

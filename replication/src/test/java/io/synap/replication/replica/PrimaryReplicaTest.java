@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.replication.TestNode;
 import io.synap.replication.files.SimulatedFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.segment.WalSegmentNames;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -212,7 +212,7 @@ class PrimaryReplicaTest {
             }
             assertThat(pair.primary.awaitSynced(pair.primary.log().appended())).isTrue();
             // After the snapshot that the replica has received.
-            Path damaged = SegmentNames.path(TestNode.DIRECTORY, segment);
+            Path damaged = WalSegmentNames.path(TestNode.DIRECTORY, segment);
             pair.primaryFiles.flip(damaged, pair.primaryFiles.content(damaged).length * 4L);
             pair.runUntil(() -> pair.shown && pair.isSame());
             assertThat(pair.copies).isEqualTo(2);
@@ -321,8 +321,8 @@ class PrimaryReplicaTest {
             pair.cut();
             assertThat(pair.primary.awaitSynced(pair.primary.set(1, "damaged", new byte[500])))
                     .isTrue();
-            LogPosition end = pair.primary.log().storedEnd();
-            pair.primaryFiles.flip(SegmentNames.path(TestNode.DIRECTORY, end.segment()), (end.offset() - 300) * 8);
+            WalPosition end = pair.primary.log().storedEnd();
+            pair.primaryFiles.flip(WalSegmentNames.path(TestNode.DIRECTORY, end.segment()), (end.offset() - 300) * 8);
 
             pair.runUntil(() -> pair.shown && pair.isSame());
             pair.primary.set(1, "later", text(2));
@@ -342,7 +342,7 @@ class PrimaryReplicaTest {
             pair.runUntil(() -> pair.copies == 1);
             pair.pass(TimeUnit.SECONDS.toNanos(2));
             pair.step();
-            SequenceVector needed = pair.primary
+            ShardSequenceVector needed = pair.primary
                     .persistence()
                     .manifest()
                     .manifest()

@@ -1,18 +1,18 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.IdempotentOperation;
+import io.synap.protocol.operation.IdempotentRequestId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueSetting;
-import io.synap.protocol.operation.RecordOperation;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionRequestId;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.protocol.operation.TopicOperation;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ public final class RandomWorkload {
             case 6 -> room();
             case 7 -> group();
             case 8 -> topic();
-            default -> new RecordOperation.Put(name("record"), value(), RecordOperation.ANY_VERSION);
+            default -> new SystemRecordOperation.Put(name("record"), value(), SystemRecordOperation.ANY_VERSION);
         };
         return random.nextInt(5) == 0 ? inSession(operation) : operation;
     }
@@ -54,7 +54,8 @@ public final class RandomWorkload {
     private Operation inSession(Operation operation) {
         long number = random.nextInt(3) == 0 ? Math.max(1, requests - 1) : ++requests;
         return new IdempotentOperation(
-                operation, new SessionRequestId(new SessionId(1, 1), number, Math.max(1, number - 20), 0));
+                operation,
+                new IdempotentRequestId(new IdempotencySessionId(1, 1), number, Math.max(1, number - 20), 0));
     }
 
     private Bytes name(String kind) {

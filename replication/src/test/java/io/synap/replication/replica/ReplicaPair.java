@@ -11,9 +11,9 @@ import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalRecordBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ final class ReplicaPair implements AutoCloseable {
     static final Path REPLICA = Path.of("/replica");
     private static final long STEP_NANOS = 2_000_000;
     private static final ReplicaOfState FOLLOWING =
-            new ReplicaOfState("primary:15600", "primary:15600", false, SequenceVector.ZERO);
+            new ReplicaOfState("primary:15600", "primary:15600", false, ShardSequenceVector.ZERO);
 
     final SimulatedFileStore primaryFiles = new SimulatedFileStore();
     final SimulatedFileStore replicaFiles = new SimulatedFileStore();
@@ -212,7 +212,7 @@ final class ReplicaPair implements AutoCloseable {
 
     private final class Node implements ReplicaCallbacks {
         @Override
-        public void replay(RecordBuilder record) {
+        public void replay(WalRecordBuilder record) {
             for (int i = 0; i < record.count(); i++) {
                 replica.state().replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
             }

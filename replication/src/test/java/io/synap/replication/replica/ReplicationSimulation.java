@@ -2,9 +2,9 @@ package io.synap.replication.replica;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
-import io.synap.replication.StartRefusedException;
-import io.synap.replication.history.HistoryId;
+import io.synap.replication.UnusableDataDirectoryException;
 import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.FsyncPolicy;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -33,7 +33,7 @@ final class ReplicationSimulation implements AutoCloseable {
     private static final long STEP_NANOS_MAX = 40_000_000;
 
     /** A state of a shard: the history in which its last operation was executed, and its sequence. */
-    private record Moment(HistoryId history, int shard, long sequence) {}
+    private record Moment(ReplicationHistoryId history, int shard, long sequence) {}
 
     /** A write whose client waits until all servers have it on their disk. */
     private record Awaited(SimulatedServer primary, long position, Moment moment) {}
@@ -255,7 +255,7 @@ final class ReplicationSimulation implements AutoCloseable {
     private void start(SimulatedServer server, Start start) {
         try {
             start.run();
-        } catch (StartRefusedException refused) {
+        } catch (UnusableDataDirectoryException refused) {
             if (server.isDamaged()) {
                 note(server.name + " is wiped");
                 server.wipe();

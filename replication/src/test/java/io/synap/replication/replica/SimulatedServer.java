@@ -4,14 +4,14 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
@@ -19,11 +19,11 @@ import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogOptions;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.RecordBuilder;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalOptions;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalRecordBuilder;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.SnapshotOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ final class SimulatedServer {
     private final ReplicationSimulation world;
     private final Random random;
     private final NativeBuffer encoded = new NativeBuffer(64 << 10);
-    private final RecordBuilder record = new RecordBuilder();
+    private final WalRecordBuilder record = new WalRecordBuilder();
     /** Each lets the disk return the right bit again. */
     private final List<Runnable> misread = new ArrayList<>();
 
@@ -113,7 +113,7 @@ final class SimulatedServer {
     void start() throws IOException {
         ReplicaOfState following = ReplicaOfState.at(files, DIRECTORY, configured);
         long seed = HashSeed.of(files, DIRECTORY, random);
-        StorageEngine state = new StorageEngine(new EngineOptions(seed, AccessTracking.NONE, VALUE_BYTES_MAX));
+        StorageEngine state = new StorageEngine(new EngineOptions(seed, LruLfuMode.NONE, VALUE_BYTES_MAX));
         StateMachine machine =
                 world.bug == PlantedBug.SNAPSHOT_WITHOUT_LEASES ? new LossySnapshotStateMachine(state) : state;
         try {
@@ -129,7 +129,7 @@ final class SimulatedServer {
         fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? MessageForger.withoutBranches(source) : source;
         ReplicationClocks timing = new ReplicationClocks(world.network::nanos, this::now);
         replicas = new ReplicaRegistry(source, timing);
-        SequenceVector present = source.sequences();
+        ShardSequenceVector present = source.sequences();
         boolean complete = present.total() > 0 && following.completeAt().isWithin(present);
         role = following.isPrimary() ? Role.PRIMARY : complete ? Role.REPLICA : Role.LOADING;
         if (!following.isPrimary()) {
@@ -156,7 +156,7 @@ final class SimulatedServer {
     }
 
     private PersistenceOptions options(boolean follows) {
-        LogOptions log = new LogOptions(world.fsync, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1000).inSteps();
+        WalOptions log = new WalOptions(world.fsync, 64 << 10, 4 << 10, 4, 256 << 10, 48 << 10, 1000).inSteps();
         return new PersistenceOptions(log, new SnapshotOptions(96 << 10, 0, 0, 3), 1, follows);
     }
 
@@ -271,12 +271,12 @@ final class SimulatedServer {
 
     /** As {@link #damage}, until the server stops. */
     void misread() throws IOException {
-        LogPosition end = persistence().log().storedEnd();
+        WalPosition end = persistence().log().storedEnd();
         // Nothing after the end of the log, because that is still written.
         Map<Path, Long> sizes = Map.of(
-                SegmentNames.path(DIRECTORY, end.segment()),
+                WalSegmentNames.path(DIRECTORY, end.segment()),
                 end.offset(),
-                SegmentNames.path(DIRECTORY, end.segment() + 1),
+                WalSegmentNames.path(DIRECTORY, end.segment() + 1),
                 0L);
         Runnable undo = files.flipAny(DIRECTORY, sizes, random);
         if (undo != null) {
@@ -420,7 +420,7 @@ final class SimulatedServer {
     private boolean apply(Shard shard, long operation) {
         shard.lock();
         try {
-            shard.apply(operation, now(), outcome, ValueSink.NONE);
+            shard.apply(operation, now(), outcome, OperationResultSink.NONE);
             return outcome.applied();
         } finally {
             shard.unlock();
@@ -433,10 +433,10 @@ final class SimulatedServer {
             Shard shard = engine().shard(index);
             if (shard.nextDeadline() <= now() && persistence().log().hasCapacity(100)) {
                 long target = encoded.address();
-                int length = OperationCodec.encode(new SystemOperation.Advance(ADVANCED_MAX), target);
+                int length = OperationCodec.encode(new ShardControlOperation.Advance(ADVANCED_MAX), target);
                 if (apply(shard, target)) {
                     long done = world.bug == PlantedBug.ADVANCE_WITH_ANOTHER_LIMIT ? 1 : ADVANCED_MAX;
-                    length = OperationCodec.encode(new SystemOperation.Advance(done), target);
+                    length = OperationCodec.encode(new ShardControlOperation.Advance(done), target);
                     var _ = persistence().log().append(index, shard.sequence(), shard.time(), target, length);
                 }
             }
@@ -445,7 +445,7 @@ final class SimulatedServer {
 
     private final class Node implements ReplicaCallbacks {
         @Override
-        public void replay(RecordBuilder record) {
+        public void replay(WalRecordBuilder record) {
             long late = world.bug == PlantedBug.CONDITION_DECIDED_AGAIN ? 2_000 : 0;
             for (int i = 0; i < record.count(); i++) {
                 engine().replay(record.shard(i), record.sequence(i), record.time() + late, record.operation(i));

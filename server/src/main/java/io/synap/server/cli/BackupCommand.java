@@ -6,7 +6,7 @@ import io.synap.cli.command.ServerAddress;
 import io.synap.cli.output.JsonValueParser;
 import io.synap.client.tls.TlsFiles;
 import io.synap.protocol.text.FilePaths;
-import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.config.HttpConfig;
@@ -43,7 +43,7 @@ final class BackupCommand implements Callable<Integer> {
     private static final String NAME_IT = "; name the server of this folder with --server HOST:PORT";
 
     @Mixin
-    private ConfigOptions options = new ConfigOptions();
+    private ConfigCliOptions options = new ConfigCliOptions();
 
     @Option(
             names = "--server",
@@ -82,7 +82,7 @@ final class BackupCommand implements Callable<Integer> {
             backup = askServer(address, filesOf(config).context(), "backup-" + System.currentTimeMillis());
         } catch (IllegalArgumentException wrong) {
             return FatalErrorReporter.print(
-                    spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ExitCodes.USAGE);
+                    spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ServerExitCodes.USAGE);
         }
         if (backup.isPresent()) {
             return takeOver(backup.get(), address, isMeant ? Optional.of(folder) : Optional.empty());
@@ -104,10 +104,10 @@ final class BackupCommand implements Callable<Integer> {
 
     private int copy(Path folder) throws IOException {
         DataDirectoryChecks.refuseForeign(folder);
-        BackupReport report = Backup.create(folder, new DiskFileStore(), target, !appliedOnly);
+        BackupReport report = BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly);
         System.out.println(report.describe());
         report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
-        return ExitCodes.OK;
+        return ServerExitCodes.OK;
     }
 
     /** The server of the environment, as for other commands. An option, such as {@code --data}, names another one. */

@@ -2,15 +2,15 @@ package io.synap.server.cli;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.raft.ClusterMember;
-import io.synap.replication.raft.ClusterRecovery;
+import io.synap.replication.raft.ClusterQuorumRecovery;
 import io.synap.replication.raft.FeatureLevelFile;
 import io.synap.replication.raft.RaftLogTail;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.logging.Logging;
+import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
                     + " writes.";
 
     @Mixin
-    private ConfigOptions options = new ConfigOptions();
+    private ConfigCliOptions options = new ConfigCliOptions();
 
     @Option(names = "--yes", description = "Recover. The former members can then join only with empty folders.")
     private boolean confirmed;
@@ -49,7 +49,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Logging.quiet();
+        LoggingSetup.quiet();
         SynapConfig config = options.load();
         Path folder = config.persistence().dir().toAbsolutePath().normalize();
         if (!DataDirectoryChecks.hasData(folder)) {
@@ -60,10 +60,11 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, folder);
         EngineOptions sizes = new EngineOptions(
                 HashSeed.of(files, folder, random),
-                AccessTracking.LRU,
+                LruLfuMode.LRU,
                 Math.toIntExact(config.limits().valueBytesMax()));
         try (StorageEngine engine = new StorageEngine(sizes);
-                ClusterRecovery recovery = new ClusterRecovery(files, folder, engine, Clock.systemUTC(), random)) {
+                ClusterQuorumRecovery recovery =
+                        new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {
             print(recovery.plan(config.tls().ofMembers(), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
@@ -73,10 +74,10 @@ final class ClusterRecoverCommand implements Callable<Integer> {
                 confirmed
                         ? "Recovered. Start this member as before, and then the others with empty folders."
                         : "Nothing was recovered. Repeat the command with --yes, on one survivor only.");
-        return ExitCodes.OK;
+        return ServerExitCodes.OK;
     }
 
-    private void print(ClusterRecovery.Plan plan) {
+    private void print(ClusterQuorumRecovery.Plan plan) {
         RaftLogTail.Summary tail = plan.tail();
         System.out.println("former members: "
                 + plan.members().stream().map(ClusterMember::name).collect(Collectors.joining(", ")));

@@ -34,6 +34,6 @@ final class ConfigCheckCommand implements Callable<Integer> {
         SynapServer.check(config);
         PrintWriter out = spec.commandLine().getOut();
         out.println(file + ": no problems");
-        return ExitCodes.OK;
+        return ServerExitCodes.OK;
     }
 }

@@ -1,11 +1,11 @@
 package io.synap.server.cli;
 
 import io.synap.replication.DataDirectory;
-import io.synap.replication.StartRefusedException;
+import io.synap.replication.UnusableDataDirectoryException;
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileLockedException;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class DataDirectoryChecks {
         return name.equals(ManifestFile.NAME)
                 || name.equals(PersistedClock.NAME)
                 || name.equals(DataDirectory.UNFINISHED)
-                || SegmentNames.isSegment(name)
+                || WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name);
     }
 
@@ -48,7 +48,7 @@ final class DataDirectoryChecks {
         try {
             DataDirectory.lock(folder, new DiskFileStore()).close();
             return false;
-        } catch (StartRefusedException refused) {
+        } catch (UnusableDataDirectoryException refused) {
             if (refused.getCause() instanceof FileLockedException) {
                 return true;
             }

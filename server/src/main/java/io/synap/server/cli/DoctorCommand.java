@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 final class DoctorCommand implements Callable<Integer> {
     @Mixin
-    private ConfigOptions options = new ConfigOptions();
+    private ConfigCliOptions options = new ConfigCliOptions();
 
     @Option(
             names = "--repair",
@@ -34,7 +34,7 @@ final class DoctorCommand implements Callable<Integer> {
         Path directory = options.load().persistence().dir().toAbsolutePath().normalize();
         if (Files.isDirectory(directory) && isEmpty(directory)) {
             System.out.println(directory + " is empty: nothing was stored there yet.");
-            return ExitCodes.OK;
+            return ServerExitCodes.OK;
         }
         DataDirectoryChecks.refuseForeign(directory);
         DataDirectoryDoctor doctor =
@@ -44,7 +44,7 @@ final class DoctorCommand implements Callable<Integer> {
         if (repair && found.isDamaged()) {
             System.out.println("repaired.");
         }
-        return found.isDamaged() && !repair ? ExitCodes.DAMAGED : ExitCodes.OK;
+        return found.isDamaged() && !repair ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

@@ -11,18 +11,18 @@ public final class FastServerLauncher {
     private FastServerLauncher() {}
 
     /**
-     * Runs the server and returns its exit code ({@link ExitCodes}).
+     * Runs the server and returns its exit code ({@link ServerExitCodes}).
      *
      * @return empty if the arguments are anything but options of the server with their values; nothing has happened
-     *     then, and {@link SynapCommand} knows what they mean
+     *     then, and {@link RootCliCommand} knows what they mean
      */
     public static OptionalInt run(String... arguments) {
         List<String> words = List.of(arguments);
         if (words.isEmpty() || !words.getFirst().equals("server")) {
             return OptionalInt.empty();
         }
-        Optional<ConfigOptions> options = ConfigOptions.of(words.subList(1, words.size()));
-        return options.isPresent() ? OptionalInt.of(run(new ServerCommand(options.get()))) : OptionalInt.empty();
+        Optional<ConfigCliOptions> options = ConfigCliOptions.of(words.subList(1, words.size()));
+        return options.isPresent() ? OptionalInt.of(run(new RunServerCommand(options.get()))) : OptionalInt.empty();
     }
 
     /** For the main thread. The threads of a server that has partly started would keep the process alive, and its data folder locked. */
@@ -31,12 +31,12 @@ public final class FastServerLauncher {
             try {
                 error.printStackTrace(System.err);
             } finally {
-                Runtime.getRuntime().halt(ExitCodes.FAULT);
+                Runtime.getRuntime().halt(ServerExitCodes.FAULT);
             }
         });
     }
 
-    static int run(ServerCommand command) {
+    static int run(RunServerCommand command) {
         try {
             return command.call();
         } catch (Exception failure) {

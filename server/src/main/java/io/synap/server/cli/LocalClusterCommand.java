@@ -18,7 +18,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Chooses the ports and settings of a {@link LocalCluster}, and runs it. Confined to one thread. */
+/** Chooses the ports and settings of a {@link LocalClusterSupervisor}, and runs it. Confined to one thread. */
 @Command(
         name = "local",
         description = "Run a cluster of three members on this machine until Ctrl-C. A killed member is restarted.",
@@ -57,7 +57,7 @@ final class LocalClusterCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<LocalCluster.MemberSpec> members;
+        List<LocalClusterSupervisor.MemberSpec> members;
         try {
             members = members();
         } finally {
@@ -65,11 +65,11 @@ final class LocalClusterCommand implements Callable<Integer> {
                 each.close();
             }
         }
-        new LocalCluster(members, restartDelay).run();
-        return ExitCodes.OK;
+        new LocalClusterSupervisor(members, restartDelay).run();
+        return ServerExitCodes.OK;
     }
 
-    private List<LocalCluster.MemberSpec> members() throws IOException {
+    private List<LocalClusterSupervisor.MemberSpec> members() throws IOException {
         List<Integer> http = reserveClientPorts("--http-port", httpPort);
         List<Integer> resp = reserveClientPorts("--resp-port", respPort);
         Path file = data.resolve("cluster.yml");
@@ -86,14 +86,14 @@ final class LocalClusterCommand implements Callable<Integer> {
             }
         }
         List<String> shared = sharedSettings(config);
-        List<LocalCluster.MemberSpec> members = new ArrayList<>();
+        List<LocalClusterSupervisor.MemberSpec> members = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
             String name = "n" + (i + 1);
             List<String> options = new ArrayList<>(List.of("--config=" + file, "--data=" + data.resolve(name)));
             shared.forEach(each -> options.add("--set=" + each));
             options.addAll(
                     List.of("--set=cluster.node=" + name, "--http-port=" + http.get(i), "--resp-port=" + resp.get(i)));
-            members.add(new LocalCluster.MemberSpec(
+            members.add(new LocalClusterSupervisor.MemberSpec(
                     name,
                     config.http().host() + ":" + http.get(i),
                     config.resp().host() + ":" + resp.get(i),

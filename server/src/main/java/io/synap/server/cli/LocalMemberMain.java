@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 
 /**
- * A server as a child process of {@link LocalCluster}. Stateless. It prints each change of its role, and stops when its standard input
+ * A server as a child process of {@link LocalClusterSupervisor}. Stateless. It prints each change of its role, and stops when its standard input
  * ends. The kernel closes that pipe however the parent exits, also after SIGKILL.
  */
 final class LocalMemberMain {
@@ -19,7 +19,7 @@ final class LocalMemberMain {
 
     static void main(String[] options) {
         FastServerLauncher.haltOnUncaughtError();
-        ServerCommand server = new ServerCommand(CommandLine.populateCommand(new ConfigOptions(), options));
+        RunServerCommand server = new RunServerCommand(CommandLine.populateCommand(new ConfigCliOptions(), options));
         Thread.ofPlatform().name("synap-parent-watch").daemon().start(LocalMemberMain::exitWithParent);
         Thread.ofPlatform().name("synap-role-report").daemon().start(() -> reportRole(server));
         System.exit(FastServerLauncher.run(server));
@@ -31,10 +31,10 @@ final class LocalMemberMain {
         } catch (IOException broken) {
             System.err.println("synap: the pipe from the parent process failed: " + broken.getMessage());
         }
-        System.exit(ExitCodes.OK);
+        System.exit(ServerExitCodes.OK);
     }
 
-    private static void reportRole(ServerCommand command) {
+    private static void reportRole(RunServerCommand command) {
         String reported = "";
         while (true) {
             SynapServer server = command.running();

@@ -1,19 +1,19 @@
 package io.synap.server.cli;
 
+import io.synap.cli.command.CliCommand;
 import io.synap.cli.command.CliInvocation;
 import io.synap.cli.command.CliParameter;
-import io.synap.cli.command.ClientCommand;
 import io.synap.cli.command.ServerAddress;
-import io.synap.cli.output.OutputObjectBuilder;
+import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.storage.StorageBudget;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.mining.worker.LogMiningWorker;
 import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.core.extension.ExtensionRegistry;
-import io.synap.server.core.logging.Logging;
+import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.ExpositionFormat;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.vertx.core.Vertx;
@@ -43,8 +43,8 @@ final class LogWorkerCommand {
 
     private LogWorkerCommand() {}
 
-    static ClientCommand command() {
-        return new ClientCommand("worker", "Parse and mine the logs of a server until SIGTERM or SIGINT.")
+    static CliCommand command() {
+        return new CliCommand("worker", "Parse and mine the logs of a server until SIGTERM or SIGINT.")
                 .with(THREADS, MEMORY, METRICS)
                 .runs(LogWorkerCommand::run);
     }
@@ -62,11 +62,11 @@ final class LogWorkerCommand {
         }
         SynapClient client = run.client();
         // A wrong login ends the command. Later failures are repeated.
-        var _ = MetadataStore.projectIds(client);
+        var _ = ProjectMetadataStore.projectIds(client);
         List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
         LogAnalysisCounters counters = new ExtensionContext(metrics).get(LogAnalysisCounters.class);
-        OutputObjectBuilder ready =
-                new OutputObjectBuilder().number("threads", threads).number("memory_bytes", memory);
+        CliResultBuilder ready =
+                new CliResultBuilder().number("threads", threads).number("memory_bytes", memory);
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
                 + (memory >> 20) + "MB";
         if (run.has(METRICS)) {
@@ -75,12 +75,13 @@ final class LogWorkerCommand {
             ready.text("metrics", address);
             text += " metrics=" + address;
         }
-        LogMiningWorker worker = new LogMiningWorker(client, (int) threads, memory, StorageBudget.UNKNOWN, counters);
+        LogMiningWorker worker =
+                new LogMiningWorker(client, (int) threads, memory, ExtensionStorageBudget.UNKNOWN, counters);
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(() -> stop(worker, client)));
         run.output().value(ready.make(), text);
         new CountDownLatch(1).await();
-        return ExitCodes.OK;
+        return ServerExitCodes.OK;
     }
 
     /** Returns the address, with the port that the system has chosen for 0. */
@@ -112,8 +113,8 @@ final class LogWorkerCommand {
     private static void stop(LogMiningWorker worker, SynapClient client) {
         worker.close();
         client.close();
-        Logging.stop();
+        LoggingSetup.stop();
         // Without this, the JVM would exit with 128 + signal.
-        Runtime.getRuntime().halt(ExitCodes.OK);
+        Runtime.getRuntime().halt(ServerExitCodes.OK);
     }
 }

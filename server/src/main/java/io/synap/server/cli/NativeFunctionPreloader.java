@@ -6,9 +6,9 @@ import java.util.List;
 final class NativeFunctionPreloader {
     /** Each links its functions when it is initialized, and needs no other class of the server for that. */
     private static final List<String> CLASSES = List.of(
-            "io.synap.engine.memory.NativeMemory",
-            "io.synap.replication.files.NativeCalls$Locking",
-            "io.synap.protocol.memory.NativeHeap",
+            "io.synap.engine.memory.MmapSyscalls",
+            "io.synap.replication.files.FileSyscalls$Locking",
+            "io.synap.protocol.memory.MallocAllocator",
             "io.synap.server.core.time.SystemUptime");
 
     private NativeFunctionPreloader() {}

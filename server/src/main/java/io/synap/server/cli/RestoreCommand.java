@@ -1,6 +1,6 @@
 package io.synap.server.cli;
 
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 final class RestoreCommand implements Callable<Integer> {
     @Mixin
-    private ConfigOptions options = new ConfigOptions();
+    private ConfigCliOptions options = new ConfigCliOptions();
 
     @Parameters(paramLabel = "BACKUP", description = "The backup's folder.")
     private Path backup = Path.of("");
@@ -25,13 +25,13 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         DataDirectoryChecks.refuseForeign(backup);
-        System.out.println(Restore.restore(
+        System.out.println(BackupRestorer.restore(
                         backup,
                         options.load().persistence().dir(),
                         new DiskFileStore(),
                         Clock.systemUTC(),
                         new SecureRandom())
                 .describe());
-        return ExitCodes.OK;
+        return ServerExitCodes.OK;
     }
 }

@@ -4,8 +4,8 @@ import io.synap.server.config.RateLimitConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.command.NodeRoleRule;
-import io.synap.server.core.command.RateLimitRule;
+import io.synap.server.core.command.NodeRoleCheck;
+import io.synap.server.core.command.RateLimitCheck;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.quota.RateLimitSettings;
 import io.synap.server.core.quota.RateLimitSettings.Rate;
@@ -29,10 +29,10 @@ final class AccessControlWiring {
 
     static List<AccessControl.Rule> rules(DataNode node, List<AccessControl.Rule> more, RateLimitConfig config) {
         List<AccessControl.Rule> rules = new ArrayList<>();
-        rules.add(new NodeRoleRule(node));
+        rules.add(new NodeRoleCheck(node));
         rules.addAll(more);
         if (config.enabled()) {
-            rules.add(new RateLimitRule(new RateLimiterRegistry(settings(config))));
+            rules.add(new RateLimitCheck(new RateLimiterRegistry(settings(config))));
         }
         return rules;
     }

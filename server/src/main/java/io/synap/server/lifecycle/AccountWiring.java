@@ -8,9 +8,9 @@ import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.JwtCodec;
-import io.synap.server.core.account.RecordAccountStore;
 import io.synap.server.core.account.SecretFile;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.account.SystemRecordAccountStore;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;
@@ -40,7 +40,7 @@ final class AccountWiring {
     private AccountWiring() {}
 
     /** Starts the audit log with its metric. */
-    static RoomAuditLog audit(AuthConfig auth, DataNode node, Telemetry telemetry) {
+    static RoomAuditLog audit(AuthConfig auth, DataNode node, MetricSourceRegistry telemetry) {
         RoomAuditLog audit = new RoomAuditLog(node, auth.auditRoom(), auth.auditEventsMax(), AUDIT_REPEAT_MILLIS);
         telemetry.add(families -> families.counter(
                 "audit_events_lost_total",
@@ -55,7 +55,7 @@ final class AccountWiring {
         SecureRandom random = new SecureRandom();
         AuthConfig auth = config.auth();
         AccountAuthenticator accounts = new AccountAuthenticator(
-                new RecordAccountStore(node),
+                new SystemRecordAccountStore(node),
                 new JwtCodec(tokenSecret(config, random), auth.tokenSeconds(), auth.tokenSecondsMax(), clock),
                 adminKey(auth),
                 config.isLoopbackOnly(),

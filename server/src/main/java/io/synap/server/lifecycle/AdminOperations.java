@@ -4,7 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.backup.Backup;
+import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupReport;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.LogCapacity;
@@ -16,7 +16,7 @@ import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,13 +42,13 @@ final class AdminOperations {
     private final NodeStorage storage;
     private final ExpirySweeper expiry;
     private final Runnable shutdown;
-    private final CompletionPublisher completions;
+    private final CompletionEventPublisher completions;
     private final LiveSettings live;
 
     AdminOperations(
             NodeStorage storage,
             ExpirySweeper expiry,
-            CompletionPublisher completions,
+            CompletionEventPublisher completions,
             Runnable shutdown,
             LiveSettings live) {
         this.live = live;
@@ -68,7 +68,7 @@ final class AdminOperations {
     CompletionStage<SnapshotInfo> snapshotNow(OperationRequester by) {
         return completions.follow(
                 by,
-                new CompletionPublisher.Subject("snapshot", "server", "data"),
+                new CompletionEventPublisher.Subject("snapshot", "server", "data"),
                 snapshotNow(),
                 info -> Map.of("number", info.number(), "bytes", info.bytes()));
     }
@@ -81,7 +81,7 @@ final class AdminOperations {
     CompletionStage<BackupReport> backup(String name, OperationRequester by) {
         return completions.follow(
                 by,
-                new CompletionPublisher.Subject("backup", "backup", name),
+                new CompletionEventPublisher.Subject("backup", "backup", name),
                 backup(name),
                 report -> Map.of(
                         "name", name,
@@ -122,7 +122,7 @@ final class AdminOperations {
     private static BackupReport backup(NodePersistence persistence, Path target) throws IOException {
         ensureAbsent(target);
         try {
-            return Backup.create(persistence, new DiskFileStore(), target);
+            return BackupCreator.create(persistence, new DiskFileStore(), target);
         } catch (IOException failed) {
             // A concurrent request may have completed a backup with the same name.
             ensureAbsent(target);

@@ -3,11 +3,11 @@ package io.synap.server.lifecycle;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
-import io.synap.replication.raft.MemberDirectoryRepair;
+import io.synap.replication.raft.MemberDataQuarantine;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
-import io.synap.server.cluster.membership.ClusterMembership;
+import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.membership.ClusterMetrics;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.cluster.replica.ReplicationService;
@@ -15,7 +15,7 @@ import io.synap.server.cluster.sharding.GroupRpcServer;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
@@ -36,14 +36,14 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterWiring {
     /** Makes a server a member of its cluster. */
     @FunctionalInterface
-    interface Joining {
+    interface JoinStrategy {
         /** Returns what ends the membership. */
         AutoCloseable join(
                 SynapConfig config,
                 RaftGroupClient group,
                 NodeStorage storage,
                 ReplicationService copies,
-                Telemetry telemetry,
+                MetricSourceRegistry telemetry,
                 Supplier<ClientPorts> ports,
                 Runnable restart,
                 ShardGroupWiring features)
@@ -94,7 +94,7 @@ public final class ClusterWiring {
             RaftGroupClient group,
             NodeStorage storage,
             ReplicationService copies,
-            Telemetry telemetry,
+            MetricSourceRegistry telemetry,
             Supplier<ClientPorts> ports,
             Runnable restart,
             ShardGroupWiring features)
@@ -124,7 +124,7 @@ public final class ClusterWiring {
                 rpc.close();
             };
         }
-        ClusterMembership membership = new ClusterMembership(new ClusterMembership.Dependencies(
+        ClusterMemberRuntime membership = new ClusterMemberRuntime(new ClusterMemberRuntime.Dependencies(
                 config.cluster(),
                 group,
                 storage.node(),
@@ -140,11 +140,11 @@ public final class ClusterWiring {
         return membership;
     }
 
-    /** Returns whether a member whose start has failed can start again, see {@link MemberDirectoryRepair#repair}. */
+    /** Returns whether a member whose start has failed can start again, see {@link MemberDataQuarantine#repair}. */
     static boolean repair(SynapConfig config, Throwable failure, Clock clock) throws IOException {
         RaftGroupClient group = group(config);
         return group != null
-                && MemberDirectoryRepair.repair(
+                && MemberDataQuarantine.repair(
                         group, config.cluster().node(), config.persistence().dir(), failure, clock);
     }
 

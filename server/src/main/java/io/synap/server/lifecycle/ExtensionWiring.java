@@ -4,7 +4,7 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.storage.StorageBudget;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.protocol.error.ErrorCode;
@@ -14,13 +14,13 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LogsMemoryBudget;
+import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.lifecycle.extension.ExtensionCaller;
+import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import io.synap.server.lifecycle.extension.ExtensionHost;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
-import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.network.HttpAndMailSender;
 import io.synap.server.lifecycle.network.LogSourceSockets;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
@@ -45,7 +45,7 @@ public final class ExtensionWiring implements AutoCloseable {
     private final ExtensionHost service;
 
     // Guarded by this.
-    private @Nullable CommandServices services;
+    private @Nullable HandlerDependencies services;
     private @Nullable EmbeddedEndpoint edge;
 
     private final class AccountPasswords implements SharePasswordHasher {
@@ -65,7 +65,7 @@ public final class ExtensionWiring implements AutoCloseable {
         LogsConfig config = all.logs();
         node.budget()
                 .logs()
-                .limit(new LogsMemoryBudget.Limits(
+                .limit(new ExtensionMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         ExtensionContext dependencies = new ExtensionContext(metrics);
         network = config.enabled() ? new LogSourceSockets(node) : null;
@@ -75,11 +75,13 @@ public final class ExtensionWiring implements AutoCloseable {
                             network,
                             new HttpAndMailSender(network, config),
                             new AccountPasswords(),
-                            (StorageBudget) name -> node.budget().logs().freeBytes(node, name),
+                            (ExtensionStorageBudget)
+                                    name -> node.budget().logs().freeBytes(node, name),
                             ExtensionCaller.over((by, subject, result, error) ->
                                     services().reports().ended(by, subject, result, error)))
                     .forEach(dependencies::add);
-            ExtensionSettings.of(all, node.budget().familiesMaxBytes(), data).forEach(dependencies::add);
+            ExtensionConfigMapper.of(all, node.budget().familiesMaxBytes(), data)
+                    .forEach(dependencies::add);
         }
         service = new ExtensionHost(node, config, dependencies, () -> services().performance(), this::client);
     }
@@ -93,7 +95,7 @@ public final class ExtensionWiring implements AutoCloseable {
     }
 
     /** Called before clients are served. The services contain {@link #service}. */
-    public void open(CommandServices all, AuditLog audit, Vertx vertx, boolean isMember) {
+    public void open(HandlerDependencies all, AuditLog audit, Vertx vertx, boolean isMember) {
         synchronized (this) {
             services = all;
         }
@@ -103,8 +105,8 @@ public final class ExtensionWiring implements AutoCloseable {
         }
     }
 
-    private synchronized CommandServices services() {
-        CommandServices all = services;
+    private synchronized HandlerDependencies services() {
+        HandlerDependencies all = services;
         if (all == null) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
@@ -112,7 +114,7 @@ public final class ExtensionWiring implements AutoCloseable {
     }
 
     private synchronized SynapClient client() {
-        CommandServices all = services();
+        HandlerDependencies all = services();
         if (edge == null) {
             edge = new EmbeddedEndpoint(all, () -> CommandMetricsRecorder.NONE, SUBSCRIPTIONS_MAX);
         }

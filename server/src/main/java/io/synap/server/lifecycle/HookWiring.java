@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookMetrics;
 import io.synap.server.core.hook.HookSettings;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.transport.http.SubscriptionTransport;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -26,7 +26,8 @@ final class HookWiring {
      *
      * @throws IOException as {@link #secret}
      */
-    static List<SubscriptionTransport.Factory> of(SynapConfig config, Telemetry telemetry) throws IOException {
+    static List<SubscriptionTransport.Factory> of(SynapConfig config, MetricSourceRegistry telemetry)
+            throws IOException {
         RealtimeConfig realtime = config.realtime();
         String secret = secret(realtime);
         if (realtime.namespaces().isEmpty() && !realtime.connectHook()) {

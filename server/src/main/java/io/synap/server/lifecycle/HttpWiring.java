@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
@@ -26,23 +26,23 @@ import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.metrics.ExpositionFormat;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
+import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import io.synap.server.lifecycle.extension.ExtensionHost;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
-import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.server.transport.http.HttpApiServer;
 import io.synap.server.transport.http.HttpLimits;
@@ -88,7 +88,7 @@ final class HttpWiring implements ServerAdmin {
     private final SynapConfig config;
     private final NodeStorage storage;
     private final AdminOperations operations;
-    private final Telemetry telemetry;
+    private final MetricSourceRegistry telemetry;
     private final CommandMetrics commandMetrics;
     private final HttpMetrics httpMetrics = new HttpMetrics();
     private final WebSocketMetrics webSocketMetrics = new WebSocketMetrics();
@@ -104,7 +104,7 @@ final class HttpWiring implements ServerAdmin {
             SynapConfig config,
             NodeStorage storage,
             AdminOperations operations,
-            Telemetry telemetry,
+            MetricSourceRegistry telemetry,
             CommandMetrics commandMetrics,
             ChangeFeed changes,
             PubSubService pubSub,
@@ -126,14 +126,14 @@ final class HttpWiring implements ServerAdmin {
     }
 
     /** The dependencies of all handlers. */
-    CommandServices services(
+    HandlerDependencies services(
             AccessControl control,
             AccountAuthenticator accounts,
             RoomSubscriptionContext rooms,
-            CompletionPublisher completions,
+            CompletionEventPublisher completions,
             ExtensionHost logs,
             PerformanceMonitor performance) {
-        return new CommandServices(
+        return new HandlerDependencies(
                 storage.node(),
                 control,
                 new CommandLimits(
@@ -159,7 +159,7 @@ final class HttpWiring implements ServerAdmin {
                 new CollectionHandlerRegistry.Shared(resp.commands()));
     }
 
-    HttpApiServer.Setup setup(CommandServices services, ListenerTls tls, PeerTls peers, Tracing tracing)
+    HttpApiServer.Setup setup(HandlerDependencies services, ListenerTls tls, PeerTls peers, RequestTracer tracing)
             throws IOException {
         HttpConfig http = config.http();
         return new HttpApiServer.Setup(
@@ -186,8 +186,8 @@ final class HttpWiring implements ServerAdmin {
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
         McpSettings tools = new McpSettings(
                 config.logs().enabled(),
-                ExtensionSettings.publicUrl(config),
-                ExtensionSettings.redaction(config.logs()),
+                ExtensionConfigMapper.publicUrl(config),
+                ExtensionConfigMapper.redaction(config.logs()),
                 () -> McpLogTools.CATALOGUE);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
@@ -402,7 +402,9 @@ final class HttpWiring implements ServerAdmin {
                         "timestamp", TimeUnit.SECONDS.toMillis(each.seconds()),
                         "duration_micros", each.micros(),
                         "arguments",
-                                each.arguments().stream().map(NameFormatter::of).toList(),
+                                each.arguments().stream()
+                                        .map(BinaryNameEscaper::of)
+                                        .toList(),
                         "addr", each.address(),
                         "name", each.clientName()))
                 .toList();

@@ -2,7 +2,7 @@ package io.synap.server.lifecycle;
 
 import io.netty.channel.EventLoop;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.notify.KeyspaceNotificationPublisher;
 import io.synap.server.core.socket.VertxInternals;
@@ -14,7 +14,7 @@ import io.vertx.core.Vertx;
 record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
         implements KeyspaceNotificationPublisher.Publisher {
     /** Starts to publish the events that the settings select. */
-    static void start(DataNode node, PubSubService hub, Vertx vertx, Telemetry telemetry) {
+    static void start(DataNode node, PubSubService hub, Vertx vertx, MetricSourceRegistry telemetry) {
         EventLoop eventLoop = VertxInternals.eventLoop(vertx.getOrCreateContext());
         KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(hub, hub.loop(eventLoop));
         KeyspaceNotificationPublisher notifier =

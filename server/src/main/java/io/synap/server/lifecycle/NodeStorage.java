@@ -2,8 +2,8 @@ package io.synap.server.lifecycle;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.RecoveryReport;
@@ -12,27 +12,27 @@ import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogEnding;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalEndState;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.FeatureLevelFile;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.server.cluster.replica.PersistentState;
+import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.core.time.NodeClock;
@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * The data and its persistence: the engine and, if enabled, log and snapshots. Created and closed by one thread;
  * otherwise thread-safe.
  */
-final class NodeStorage implements PersistentState, AutoCloseable {
+final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
     private static final long EXTERNAL_RECORD_BYTES_MAX = 64L << 20;
     private static final long SYNC_INTERVAL_MILLIS = 1000;
@@ -96,7 +96,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         String primary = config.replication().follow().orElse("");
         ReplicaOfState following = kept.enabled()
                 ? ReplicaOfState.at(new DiskFileStore(), kept.dir(), primary)
-                : new ReplicaOfState("", primary, false, SequenceVector.ZERO);
+                : new ReplicaOfState("", primary, false, ShardSequenceVector.ZERO);
         long hashSeed = hashSeed(config, random);
         StorageEngine engine = new StorageEngine(new EngineOptions(
                 hashSeed,
@@ -152,7 +152,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         return new ReplicatedLog(
                 persistence.log(),
                 options(config, following).log(),
-                SequenceVector.of(engine::sequence),
+                ShardSequenceVector.of(engine::sequence),
                 config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
 
@@ -164,7 +164,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
                 && !AppliedIndex.isMember(persistence.directory())
                 && found.sequences().total() > 0
                 && (found.history().beginsAfterLossAt(found.sequences())
-                        || !(found.ending() instanceof LogEnding.Closed));
+                        || !(found.ending() instanceof WalEndState.Closed));
     }
 
     private static void ensureUsable(SynapConfig config) throws IOException {
@@ -216,7 +216,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             Clock clock,
             RandomGenerator random) {
         OperationLog log = persistence == null ? null : persistence.log();
-        MemoryBudget budget = new MemoryBudget(
+        DataMemoryBudget budget = new DataMemoryBudget(
                 engine::usedBytes, config.memoryLimitBytes(), config.memory().policy());
         budget.boundFamilies(config.memory().messagesPercentMax());
         boolean gated = replicatedLog != null || config.persistence().fsync() == FsyncPolicy.ALWAYS;
@@ -245,7 +245,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
             throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
-        boolean complete = following.completeAt().isWithin(SequenceVector.of(engine::sequence));
+        boolean complete = following.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
         boolean followed = ReplicaOfState.hasFollowed(files, folder);
         if (following.isPrimary() && followed) {
             if (!complete) {
@@ -271,7 +271,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
         if (following.isPrimary()) {
             return ReplicationRole.PRIMARY;
         }
-        SequenceVector present = SequenceVector.of(engine::sequence);
+        ShardSequenceVector present = ShardSequenceVector.of(engine::sequence);
         return present.total() > 0 && following.completeAt().isWithin(present)
                 ? ReplicationRole.REPLICA
                 : ReplicationRole.LOADING;
@@ -297,14 +297,14 @@ final class NodeStorage implements PersistentState, AutoCloseable {
     }
 
     /** LRU unless the policy needs LFU, because OBJECT IDLETIME needs it too and it costs very little. */
-    static AccessTracking tracking(EvictionPolicy policy) {
-        return policy == EvictionPolicy.ALLKEYS_LFU ? AccessTracking.LFU : AccessTracking.LRU;
+    static LruLfuMode tracking(EvictionPolicy policy) {
+        return policy == EvictionPolicy.ALLKEYS_LFU ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
     private static PersistenceOptions options(SynapConfig config, ReplicaOfState following) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
-        LogOptions log = new LogOptions(
+        WalOptions log = new WalOptions(
                 settings.fsync(),
                 direct.ringBytes(),
                 DirectMemory.INLINE_RECORD_BYTES_MAX,
@@ -385,7 +385,7 @@ final class NodeStorage implements PersistentState, AutoCloseable {
 
     @Override
     public long operations() {
-        return SequenceVector.applied(engine).total();
+        return ShardSequenceVector.applied(engine).total();
     }
 
     /**

@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.config.PerformanceConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.SecretFile;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.performance.PerformanceMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
@@ -28,7 +28,8 @@ final class PerformanceWiring {
     private volatile @Nullable SentryReporter sentry;
 
     /** @throws IOException if the file with the DSN is wrong */
-    PerformanceMonitor start(SynapConfig config, DataNode node, Telemetry telemetry, Vertx vertx) throws IOException {
+    PerformanceMonitor start(SynapConfig config, DataNode node, MetricSourceRegistry telemetry, Vertx vertx)
+            throws IOException {
         Map<String, String> environment = System.getenv();
         Optional<SentryReporter> reporter = dsn(config.performance(), environment)
                 .map(dsn -> new SentryReporter(

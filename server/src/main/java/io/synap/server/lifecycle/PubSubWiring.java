@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.server.config.PubSubConfig;
 import io.synap.server.config.SlowConsumer;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
@@ -14,7 +14,7 @@ final class PubSubWiring {
     private PubSubWiring() {}
 
     /** Creates pub/sub for a server, with its metrics. */
-    static PubSubService start(SynapConfig config, Clock clock, Telemetry telemetry) {
+    static PubSubService start(SynapConfig config, Clock clock, MetricSourceRegistry telemetry) {
         PubSubLimits limits = new PubSubLimits(
                 config.pubsub().subscriptionsMax(),
                 Math.toIntExact(config.pubsub().channelBytesMax()),

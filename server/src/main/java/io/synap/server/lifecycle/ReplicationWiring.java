@@ -35,7 +35,7 @@ final class ReplicationWiring {
         ReplicationSecret secret = secret(config.replication());
         boolean unprotected = config.auth().enabled() && !hasSecret(config.replication());
         return new ReplicationService(new ReplicationService.Dependencies(
-                EventLoops.startForReplicas(config.server()),
+                EventLoopFactory.startForReplicas(config.server()),
                 storage.node(),
                 config.cluster().enabled(),
                 storage,

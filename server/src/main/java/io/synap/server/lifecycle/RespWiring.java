@@ -59,7 +59,7 @@ final class RespWiring implements RespAdminOperations {
 
     static RespSettings settings(SynapConfig config) throws IOException {
         if (config.resp().enabled()) {
-            EventLoops.limitClients(config);
+            EventLoopFactory.limitClients(config);
         }
         RespLimits limits = new RespLimits(
                 config.limits().argumentsMax(),

@@ -6,9 +6,9 @@ import io.synap.server.config.PresenceConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.security.OperationRequester;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.completion.CompletionRoomSettings;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
@@ -24,8 +24,9 @@ import java.util.concurrent.TimeUnit;
  *
  * @param completions must be closed before the log
  */
-record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions) {
-    static RoomWiring of(SynapConfig config, NodeStorage storage, Telemetry telemetry, CommandMetrics commands) {
+record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher completions) {
+    static RoomWiring of(
+            SynapConfig config, NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commands) {
         storage.node().serverRooms().setNamespaces(config.realtime().readNamespaces());
         PresenceConfig presence = config.presence();
         CompletionConfig completion = config.completion();
@@ -53,7 +54,7 @@ record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions)
         });
         return new RoomWiring(
                 live,
-                new CompletionPublisher(
+                new CompletionEventPublisher(
                         storage.node(),
                         RespWiring.streams(config),
                         settings,
@@ -62,12 +63,12 @@ record RoomWiring(RoomSubscriptionContext live, CompletionPublisher completions)
     }
 
     /** Registers the metrics of rooms and topics. */
-    void watch(NodeStorage storage, Telemetry telemetry, CommandMetrics commands, int namesMax) {
+    void watch(NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commands, int namesMax) {
         telemetry.add(new TopicMetrics(storage.node(), namesMax));
         telemetry.add(new StreamGauges(
                 storage.engine(),
                 storage.node().time(),
-                live.audience(),
+                live.subscriberCounts(),
                 commands.names(ResourceMetricFamily.STREAM)::label,
                 namesMax));
     }

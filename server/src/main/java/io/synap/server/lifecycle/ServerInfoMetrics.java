@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.logging.Logging;
+import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
@@ -21,8 +21,8 @@ record ServerInfoMetrics(DataNode node) implements MetricSource {
                 "log_lines_total",
                 "Lines of the server's log, by whether the output has accepted them or they were dropped.",
                 points -> {
-                    points.add(Logging.counts().written(), "status", "success");
-                    points.add(Logging.counts().dropped(), "status", "dropped");
+                    points.add(LoggingSetup.counts().written(), "status", "success");
+                    points.add(LoggingSetup.counts().dropped(), "status", "dropped");
                 });
     }
 }

@@ -1,23 +1,23 @@
 package io.synap.server.lifecycle;
 
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.membership.ClusterSettings;
-import io.synap.server.cluster.sharding.ClusterStateSync;
+import io.synap.server.cluster.membership.ReplicatedSettingsStore;
+import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.GroupRpcClient;
 import io.synap.server.cluster.sharding.GroupRpcServer;
 import io.synap.server.config.AuthConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.account.AccountSync;
+import io.synap.server.core.account.ShardGroupAccountSync;
 import io.synap.server.core.account.TokenSecretSync;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.ScatterGatherListing;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.audit.RoomAuditLog;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.kv.KeyspaceScatterGather;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.PubSubShardGroupBridge;
@@ -34,8 +34,8 @@ record ShardGroupWiring(
         AccountAuthenticator accounts,
         PubSubService pubSub,
         RoomAuditLog audit,
-        CompletionPublisher completions,
-        ClusterSettings settings,
+        CompletionEventPublisher completions,
+        ReplicatedSettingsStore settings,
         FunctionLibraryStore libraries) {
 
     /** Called before the RPC server handles its first request. */
@@ -44,7 +44,7 @@ record ShardGroupWiring(
         DataNode node = rpcClient.node();
         AuthConfig auth = config.auth();
         shareState(rpcClient);
-        rpcServer.require(AccountSync.start(accounts, auth.enabled(), rpcClient));
+        rpcServer.require(ShardGroupAccountSync.start(accounts, auth.enabled(), rpcClient));
         if (!auth.enabled()) {
             accounts.onAuthRequired(() -> node.clients().disconnect(client -> true));
         }
@@ -63,7 +63,7 @@ record ShardGroupWiring(
 
     /** Keeps the token secret, the replicated settings and the function libraries in sync. A spare needs only this. */
     void shareState(GroupRpcClient rpcClient) {
-        ClusterStateSync sync = new ClusterStateSync(rpcClient);
+        GlobalStateSync sync = new GlobalStateSync(rpcClient);
         TokenSecretSync.connect(accounts, AccountWiring.generatedSecret(config), sync);
         settings.connect(sync);
         libraries.connect(sync);
@@ -74,7 +74,7 @@ record ShardGroupWiring(
     record AuthRequiredRule(AccountAuthenticator accounts) implements AccessControl.Rule {
         @Override
         public @Nullable SynapException refusal(CommandSpec command, AccessControl.Client client) {
-            return isOpen() || client.who().isInProcess() || command.has(CommandFlag.NO_AUTH)
+            return isOpen() || client.who().isInProcess() || command.has(RedisCommandFlag.NO_AUTH)
                     ? null
                     : new SynapException(
                             ErrorCode.UNAUTHENTICATED,

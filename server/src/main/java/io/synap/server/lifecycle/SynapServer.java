@@ -3,7 +3,7 @@ package io.synap.server.lifecycle;
 import io.synap.client.transport.Transport;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
-import io.synap.server.cluster.membership.ClusterSettings;
+import io.synap.server.cluster.membership.ReplicatedSettingsStore;
 import io.synap.server.cluster.replica.ReplicationMetrics;
 import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ConfigException;
@@ -16,17 +16,17 @@ import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.durability.PersistenceMetrics;
-import io.synap.server.core.logging.Logging;
+import io.synap.server.core.logging.LoggingSetup;
 import io.synap.server.core.metrics.EventLoopLagMetrics;
 import io.synap.server.core.metrics.ExtensionMetricSource;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.audit.RoomAuditLog;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
@@ -34,7 +34,7 @@ import io.synap.server.data.feed.ChangeFeedMetrics;
 import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueMetrics;
-import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.family.RespCommandServices;
 import io.synap.server.transport.embedded.EmbeddedEndpoint;
 import io.synap.server.transport.http.HttpApiServer;
@@ -65,7 +65,7 @@ import org.slf4j.LoggerFactory;
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
-    private final ClusterWiring.Joining joining;
+    private final ClusterWiring.JoinStrategy joining;
     private final SynapConfig config;
     private final NodeStorage storage;
     private final ExpirySweeper expiry;
@@ -74,7 +74,7 @@ public final class SynapServer {
     private final LiveSettings live;
     private final TlsWiring tls;
     private final TracingWiring tracing;
-    private final Telemetry telemetry;
+    private final MetricSourceRegistry telemetry;
     private final CommandMetrics commandMetrics;
     private final RespMetrics respMetrics = new RespMetrics();
     private final PubSubService pubSub;
@@ -98,14 +98,14 @@ public final class SynapServer {
     private boolean closed;
 
     /** Null until the server has started. */
-    private @Nullable CommandServices services;
+    private @Nullable HandlerDependencies services;
 
     private SynapServer(
             LoadedConfig loaded,
             TlsWiring tls,
             TracingWiring tracing,
             NodeStorage storage,
-            ClusterWiring.Joining joining) {
+            ClusterWiring.JoinStrategy joining) {
         this.joining = joining;
         this.live = new LiveSettings(loaded);
         this.tracing = tracing;
@@ -124,7 +124,8 @@ public final class SynapServer {
                         config.feed().subscribersMax(),
                         config.feed().catchUpsMax(),
                         config.feed().pendingBytesMax()));
-        this.telemetry = new Telemetry(config.metrics(), config.persistence().dir());
+        this.telemetry =
+                new MetricSourceRegistry(config.metrics(), config.persistence().dir());
         this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
         this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
@@ -134,7 +135,7 @@ public final class SynapServer {
                 config.persistence().enabled()
                         ? Optional.of(config.persistence().dir())
                         : Optional.empty());
-        this.vertx = EventLoops.start(config.server());
+        this.vertx = EventLoopFactory.start(config.server());
     }
 
     /**
@@ -158,7 +159,8 @@ public final class SynapServer {
     }
 
     /** The other members of a cluster replace what is damaged here. */
-    private static SynapServer startOrRepair(LoadedConfig loaded, ClusterWiring.Joining joining) throws IOException {
+    private static SynapServer startOrRepair(LoadedConfig loaded, ClusterWiring.JoinStrategy joining)
+            throws IOException {
         Clock clock = Clock.systemUTC();
         try {
             return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), joining);
@@ -181,7 +183,7 @@ public final class SynapServer {
             Clock clock,
             List<AccessControl.Rule> rules,
             TracingWiring tracing,
-            ClusterWiring.Joining joining)
+            ClusterWiring.JoinStrategy joining)
             throws IOException {
         SynapServer server;
         try {
@@ -200,8 +202,9 @@ public final class SynapServer {
     }
 
     private static SynapServer create(
-            LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterWiring.Joining joining) throws IOException {
-        EventLoops.ensureCapacity(loaded.config());
+            LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterWiring.JoinStrategy joining)
+            throws IOException {
+        EventLoopFactory.ensureCapacity(loaded.config());
         TlsWiring tls = TlsWiring.load(loaded.config().tls());
         NodeStorage storage = NodeStorage.open(loaded.config(), clock);
         try {
@@ -220,7 +223,7 @@ public final class SynapServer {
     public static void check(SynapConfig config) throws IOException {
         TlsWiring.load(config.tls()).close();
         AccountWiring.check(config);
-        Logging.check(config.logging());
+        LoggingSetup.check(config.logging());
         var _ = ReplicationWiring.secret(config.replication());
         var _ = ClusterWiring.group(config);
         var _ = PerformanceWiring.dsn(config.performance(), System.getenv());
@@ -231,7 +234,7 @@ public final class SynapServer {
             throw new InterruptedIOException("the start was interrupted");
         }
         live.onChange(storage::change);
-        live.onChange(changed -> Logging.setLevels(changed.logging()));
+        live.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
         storage.node().onFailure(reason -> end.countDown());
         RoomAuditLog events = AccountWiring.audit(config.auth(), storage.node(), telemetry);
         audit = events;
@@ -258,7 +261,7 @@ public final class SynapServer {
                 families,
                 () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
         live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
-        ClusterSettings settings = new ClusterSettings(storage.node(), live);
+        ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), live);
         resp = edge;
         if (config.resp().enabled()) {
             respPort = TransportLifecycle.await(
@@ -282,7 +285,7 @@ public final class SynapServer {
         tls.watch();
     }
 
-    private void openHttp(HttpWiring wiring, CommandServices commands) throws IOException {
+    private void openHttp(HttpWiring wiring, HandlerDependencies commands) throws IOException {
         PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
         http = TransportLifecycle.await(
                 HttpApiServer.start(vertx, wiring.setup(commands, tls.http(), peers, tracing.tracing())),
@@ -356,7 +359,7 @@ public final class SynapServer {
         if (edge == null) {
             edge = new EmbeddedEndpoint(
                     Objects.requireNonNull(services),
-                    () -> new CommandMetricsRecorder(commandMetrics, Tracing.OFF),
+                    () -> new CommandMetricsRecorder(commandMetrics, RequestTracer.OFF),
                     config.websocket().subscriptionsMax());
             embedded = edge;
         }

@@ -2,38 +2,38 @@ package io.synap.server.lifecycle;
 
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
-import io.synap.server.core.tracing.TraceExport;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
+import io.synap.server.core.tracing.SpanExportPipeline;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Traces requests if the environment variables of OpenTelemetry ask for it, and counts the spans. Thread-safe. */
 final class TracingWiring implements MetricSource {
-    private final Tracing tracing;
-    private final @Nullable TraceExport export;
+    private final RequestTracer tracing;
+    private final @Nullable SpanExportPipeline export;
 
-    TracingWiring(Tracing tracing, @Nullable TraceExport export) {
+    TracingWiring(RequestTracer tracing, @Nullable SpanExportPipeline export) {
         this.tracing = tracing;
         this.export = export;
     }
 
     /** @throws IOException if the variables are wrong; the message says which */
     static TracingWiring start(Map<String, String> environment) throws IOException {
-        if (!TraceExport.isWanted(environment)) {
-            return new TracingWiring(Tracing.OFF, null);
+        if (!SpanExportPipeline.isWanted(environment)) {
+            return new TracingWiring(RequestTracer.OFF, null);
         }
-        TraceExport export = TraceExport.start(environment, ServerVersion.current());
+        SpanExportPipeline export = SpanExportPipeline.start(environment, ServerVersion.current());
         return new TracingWiring(export.tracing(), export);
     }
 
-    Tracing tracing() {
+    RequestTracer tracing() {
         return tracing;
     }
 
     @Override
     public void collect(MetricFamilies families) {
-        TraceExport present = export;
+        SpanExportPipeline present = export;
         if (present != null) {
             families.counter(
                     "trace_spans_total",

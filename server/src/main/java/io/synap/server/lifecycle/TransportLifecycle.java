@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.socket.ListenerStartup;
+import io.synap.server.core.socket.PortBindAwaiter;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
@@ -19,10 +19,10 @@ final class TransportLifecycle {
 
     static <T> T await(Future<T> starting, String edge, String host, int port) throws IOException {
         try {
-            return ListenerStartup.await(starting);
+            return PortBindAwaiter.await(starting);
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof IOException refused) {
-                throw new ListenException(edge, host, port, refused);
+                throw new PortBindException(edge, host, port, refused);
             }
             throw new IOException("the " + edge + " listener cannot start: " + failed.getCause(), failed);
         }

@@ -2,7 +2,7 @@ package io.synap.alerting.rule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
@@ -44,9 +44,10 @@ class LogQlAlertConditionTest {
     /** The labels of the findings. Times are seconds after the start. */
     private List<Map<String, String>> findings(
             String query, double threshold, int last, int now, int awake, Set<Map<String, String>> firing) {
-        AlertTrigger trigger = new AlertTrigger(
+        AlertConditionSpec trigger = new AlertConditionSpec(
                 AlertRuleType.QUERY, "", "unknown", Map.of(), List.of(), 0, threshold, "", query, "gt", 0, "", 0);
-        AlertOrigin origin = new AlertOrigin(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
+        AlertNotificationPolicy origin =
+                new AlertNotificationPolicy(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
         return TestServer.logs(server.server())
                 .runtime()
                 .get(AlertService.class)

@@ -71,7 +71,7 @@ final class CliWithRunningServerTest {
     @Test
     void aBackupNeedsOnlyTheServersAddress() {
         Path target = folder.resolve("backup");
-        int code = new CommandLine(new SynapCommand())
+        int code = new CommandLine(new RootCliCommand())
                 .execute("backup", target.toString(), "--server", "127.0.0.1:" + ports.get(0));
         assertThat(code).isZero();
         assertThat(target.resolve("MANIFEST")).exists();
@@ -81,7 +81,7 @@ final class CliWithRunningServerTest {
     /** The message of the failure; empty if there is none. */
     private static String backup(String target, String data, String port) {
         AtomicReference<String> message = new AtomicReference<>("");
-        new CommandLine(new SynapCommand())
+        new CommandLine(new RootCliCommand())
                 .setExecutionExceptionHandler((failure, line, parsed) -> {
                     message.set(String.valueOf(failure.getMessage()));
                     return 1;
@@ -190,7 +190,7 @@ final class CliWithRunningServerTest {
         try (Closeable _ = closed::close) {
             String address = TestServer.httpAddress(closed);
             AtomicReference<String> message = new AtomicReference<>();
-            new CommandLine(new SynapCommand())
+            new CommandLine(new RootCliCommand())
                     .setExecutionExceptionHandler((failure, line, parsed) -> {
                         message.set(String.valueOf(failure.getMessage()));
                         return 1;

@@ -1,8 +1,8 @@
 package io.synap.server.cli;
 
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -55,16 +55,16 @@ public final class CommandLineDriver {
 
     /** Runs one line and returns its exit code. */
     int run(String line, String input, ByteArrayOutputStream printed) {
-        try (CommandContext here = new CommandContext(
+        try (CliContext here = new CliContext(
                 new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
                 printed,
                 printed,
                 terminal,
                 environment,
-                new ClientConnectionCache())) {
-            CommandLine root = new CommandLine(new SynapCommand());
+                new CliClientCache())) {
+            CommandLine root = new CommandLine(new RootCliCommand());
             String[] words = new DefaultParser().parse(line, 0).words().toArray(String[]::new);
-            ClientCommands.addTo(root, here, words);
+            CliCommandRegistry.addTo(root, here, words);
             return root.execute(words);
         }
     }

@@ -15,30 +15,30 @@ class ConfigCheckTest {
 
     private int check(String yaml) throws IOException {
         Path file = Files.writeString(folder.resolve("c.yml"), yaml);
-        return SynapCommand.run("config", "check", file.toString());
+        return RootCliCommand.run("config", "check", file.toString());
     }
 
     @Test
     void itReadsTheFileAndTheFilesThatItNames() throws IOException {
-        assertThat(check("http: {port: 1}")).isEqualTo(ExitCodes.OK);
-        assertThat(check("http: {prot: 1}")).isEqualTo(ExitCodes.USAGE);
-        assertThat(check("http: {enabled: false}\nresp: {enabled: false}")).isEqualTo(ExitCodes.USAGE);
+        assertThat(check("http: {port: 1}")).isEqualTo(ServerExitCodes.OK);
+        assertThat(check("http: {prot: 1}")).isEqualTo(ServerExitCodes.USAGE);
+        assertThat(check("http: {enabled: false}\nresp: {enabled: false}")).isEqualTo(ServerExitCodes.USAGE);
         Path key = Files.writeString(folder.resolve("key"), "long enough for a key");
-        assertThat(check("auth: {admin_key_file: " + key + "}")).isEqualTo(ExitCodes.OK);
+        assertThat(check("auth: {admin_key_file: " + key + "}")).isEqualTo(ServerExitCodes.OK);
         Files.writeString(key, "short");
-        assertThat(check("auth: {admin_key_file: " + key + "}")).isEqualTo(ExitCodes.FAILED);
-        assertThat(check("tls: {http: true, certificate: " + key + "}")).isEqualTo(ExitCodes.FAILED);
-        assertThat(check("replication: {secret_file: " + key + "}")).isEqualTo(ExitCodes.FAILED);
+        assertThat(check("auth: {admin_key_file: " + key + "}")).isEqualTo(ServerExitCodes.FAILED);
+        assertThat(check("tls: {http: true, certificate: " + key + "}")).isEqualTo(ServerExitCodes.FAILED);
+        assertThat(check("replication: {secret_file: " + key + "}")).isEqualTo(ServerExitCodes.FAILED);
         assertThat(check("logging: {output: http, url: 'http://localhost', authorization_file: " + key + ".missing}"))
-                .isEqualTo(ExitCodes.FAILED);
+                .isEqualTo(ServerExitCodes.FAILED);
     }
 
     @Test
     void itChecksWhatReplicasAndMembersNeed() throws IOException {
-        assertThat(check("replication: {host: 0.0.0.0}")).isEqualTo(ExitCodes.USAGE);
+        assertThat(check("replication: {host: 0.0.0.0}")).isEqualTo(ServerExitCodes.USAGE);
         assertThat(check("cluster: {enabled: true, node: n1, nodes: ['n1@localhost:1']}"))
-                .isEqualTo(ExitCodes.OK);
+                .isEqualTo(ServerExitCodes.OK);
         assertThat(check("cluster: {enabled: true, node: n2, nodes: ['n1@localhost:1']}"))
-                .isEqualTo(ExitCodes.USAGE);
+                .isEqualTo(ServerExitCodes.USAGE);
     }
 }

@@ -14,12 +14,12 @@ final class DoctorCommandTest {
     private Path folder;
 
     private static int examine(Path data) {
-        return new CommandLine(new SynapCommand()).execute("doctor", "--data", data.toString());
+        return new CommandLine(new RootCliCommand()).execute("doctor", "--data", data.toString());
     }
 
     @Test
     void anEmptyFolderIsNotDamagedAndStaysEmpty() {
-        assertThat(examine(folder)).isEqualTo(ExitCodes.OK);
+        assertThat(examine(folder)).isEqualTo(ServerExitCodes.OK);
         assertThat(folder).isEmptyDirectory();
     }
 
@@ -27,18 +27,18 @@ final class DoctorCommandTest {
     void aFolderWithOtherFilesIsNotRepaired() throws IOException {
         Path letter = Files.writeString(folder.resolve("letter.txt"), "Dear Ann");
 
-        int code = new CommandLine(new SynapCommand())
-                .setExecutionExceptionHandler((failure, line, parsed) -> ExitCodes.FAILED)
+        int code = new CommandLine(new RootCliCommand())
+                .setExecutionExceptionHandler((failure, line, parsed) -> ServerExitCodes.FAILED)
                 .execute("doctor", "--repair", "--data", folder.toString());
 
-        assertThat(code).isEqualTo(ExitCodes.FAILED);
+        assertThat(code).isEqualTo(ServerExitCodes.FAILED);
         assertThat(folder.toFile().list()).containsExactly(letter.getFileName().toString());
     }
 
     @Test
     void anAbsentFolderIsNotMade() {
         Path absent = folder.resolve("absent");
-        assertThat(examine(absent)).isNotEqualTo(ExitCodes.OK);
+        assertThat(examine(absent)).isNotEqualTo(ServerExitCodes.OK);
         assertThat(absent).doesNotExist();
     }
 }

@@ -25,16 +25,16 @@ final class FastServerLauncherTest {
     void everyOptionMeansTheSameWithoutTheParser() {
         List<String> words = new ArrayList<>();
         for (OptionSpec option :
-                new CommandLine(new ConfigOptions()).getCommandSpec().options()) {
+                new CommandLine(new ConfigCliOptions()).getCommandSpec().options()) {
             words.addAll(List.of(option.longestName(), "~/a=b"));
             if (option.isMultiValue()) {
                 words.add(option.longestName() + "=c=d");
             }
         }
-        ConfigOptions parsed = new ConfigOptions();
+        ConfigCliOptions parsed = new ConfigCliOptions();
         new CommandLine(parsed).registerConverter(Path.class, FilePaths::of).parseArgs(words.toArray(String[]::new));
         assertThat(words).contains("--config", "--set");
-        assertThat(ConfigOptions.of(words)).get().usingRecursiveComparison().isEqualTo(parsed);
+        assertThat(ConfigCliOptions.of(words)).get().usingRecursiveComparison().isEqualTo(parsed);
     }
 
     @ParameterizedTest
@@ -42,7 +42,7 @@ final class FastServerLauncherTest {
             strings = {"--help", "--data", "--data=", "--data --help", "--data a --data b", "--dato a", "a", "--data ö"
             })
     void theParserExplainsAllElse(String words) {
-        assertThat(ConfigOptions.of(List.of(words.split(" ", -1)))).isEmpty();
+        assertThat(ConfigCliOptions.of(List.of(words.split(" ", -1)))).isEmpty();
     }
 
     @Test
@@ -50,7 +50,7 @@ final class FastServerLauncherTest {
         ConfigSource source = new ConfigSource(null, Map.of(), List.of("cluster.nodes=[n1@127.0.0.1:15700]"));
         Files.createFile(folder.resolve("config.yaml"));
 
-        assertThat(ConfigOptions.unused(source, source.load().config(), folder))
+        assertThat(ConfigCliOptions.unused(source, source.load().config(), folder))
                 .containsExactly(
                         "config.yaml is not read; rename it to config.yml, or use --config config.yaml",
                         "cluster.nodes has no effect without cluster.enabled: true");
@@ -71,7 +71,7 @@ final class FastServerLauncherTest {
                 .redirectErrorStream(true)
                 .start();
         String said = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(server.waitFor()).isEqualTo(ExitCodes.USAGE);
+        assertThat(server.waitFor()).isEqualTo(ServerExitCodes.USAGE);
         assertThat(said).contains("unknown setting 'http.prot'; did you mean 'http.port'?");
         assertThat(said).contains(" io.synap.server.config.ConfigLoader ").doesNotContain(" picocli.");
     }

@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 /** {@code cluster take-over} gives up data. A single server refuses it, which shows that the request was sent. */
 final class TakeOverPromptTest {
     @Test
-    void aTerminalIsAskedAndAScriptIsNot() {
+    void aTerminalIsAskedAndAScriptIsNot() throws Exception {
         SynapServer server = TestServer.start("persistence.enabled=false");
         try {
-            CommandLineDriver cli = new CommandLineDriver(server.port());
+            CommandLineDriver cli = new CommandLineDriver(TestServer.httpPort(server));
             String refusal = cli.printed("cluster take-over 1 --yes", "");
             assertThat(refusal).startsWith("error: ");
             assertThat(cli.printed("cluster take-over 1", "")).isEqualTo(refusal);

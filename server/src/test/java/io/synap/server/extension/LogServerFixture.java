@@ -5,7 +5,7 @@ import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.assistant.ai.AiGateway;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.server.TempDirectories;
 import io.synap.server.TestPorts;
@@ -179,7 +179,7 @@ public final class LogServerFixture implements AutoCloseable {
         return TestServer.logs(server()).analysis().ai();
     }
 
-    public LogIndex index() {
+    public LogSearchIndex index() {
         return TestServer.logs(server()).analysis().index();
     }
 

@@ -8,7 +8,7 @@ import io.synap.client.tls.TlsFiles;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.AiProviderDescriptors;
-import io.synap.logs.descriptor.ExportDescriptors;
+import io.synap.logs.descriptor.LogExportDescriptors;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Answers that a handler writes while they are sent. */
 @Timeout(120)
 class StreamedReplyTest {
-    private static final StubLogCommand STREAM = StubLogCommand.of("GET", ExportDescriptors.EXPORT_ANALYSIS_HTML);
+    private static final StubLogCommand STREAM = StubLogCommand.of("GET", LogExportDescriptors.EXPORT_ANALYSIS_HTML);
     private static final String HASTY = "http.idle_timeout_seconds=1";
     private static final byte[] MEGABYTE = new byte[1 << 20];
 

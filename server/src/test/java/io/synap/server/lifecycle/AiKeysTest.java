@@ -16,9 +16,9 @@ import io.synap.extension.settings.AiSettings;
 import io.synap.server.Eventually;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.extension.logs.FakeAiProvider;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
+import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.URI;
@@ -54,16 +54,16 @@ class AiKeysTest {
     void keyInTheEnvironmentOffersItsProviderAndChoosesNothing() {
         Map<String, String> keys = Map.of(
                 "OPENAI_API_KEY", "a", "ANTHROPIC_API_KEY", "b", "GEMINI_API_KEY", "c", "OPENROUTER_API_KEY", "d");
-        AiSettings found = ExtensionSettings.ai(load().logs().ai(), keys);
+        AiSettings found = ExtensionConfigMapper.ai(load().logs().ai(), keys);
         assertThat(found.providers())
                 .extracting(each -> each.name() + "=" + each.key())
                 .containsExactly("openai=a", "anthropic=b", "gemini=c", "openrouter=d");
         assertThat(found.defaults()).isEmpty();
-        assertThat(ExtensionSettings.ai(load().logs().ai(), Map.of()).providers())
+        assertThat(ExtensionConfigMapper.ai(load().logs().ai(), Map.of()).providers())
                 .isEmpty();
         SynapConfig declared =
                 load("logs.ai.providers={own: {type: gemini}, local: {type: compatible, url: 'http://localhost:1'}}");
-        assertThat(ExtensionSettings.ai(declared.logs().ai(), keys).providers())
+        assertThat(ExtensionConfigMapper.ai(declared.logs().ai(), keys).providers())
                 .extracting(each -> each.name() + "=" + each.key())
                 .containsExactly("own=c", "local=", "openai=a", "anthropic=b", "openrouter=d");
     }
@@ -129,7 +129,7 @@ class AiKeysTest {
                 LoadedConfig.of(config),
                 Clock.systemUTC(),
                 List.of(),
-                new TracingWiring(new Tracing(tracers.get("test"), 1), null));
+                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null));
         try (tracers;
                 HttpClient client = HttpClient.newHttpClient()) {
             root.addAppender(lines);
@@ -143,7 +143,7 @@ class AiKeysTest {
             server.close();
         }
         shown.add(config.toString());
-        shown.add(ExtensionSettings.ai(config.logs().ai(), Map.of()).toString());
+        shown.add(ExtensionConfigMapper.ai(config.logs().ai(), Map.of()).toString());
         assertThat(String.join("\n", shown))
                 .contains("no access for [key]", "AI provider openai has opened", "key: '[redacted]'")
                 .doesNotContainIgnoringCase(SECRET);

@@ -2,8 +2,8 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.backup.Backup;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
@@ -30,9 +30,9 @@ final class BootstrapFromBackupTest {
     @Test
     void itGivesNoOffsetASecondTime() throws IOException {
         var _ = publish("single");
-        Backup.create(folder.resolve("single"), new DiskFileStore(), folder.resolve("backup"));
+        BackupCreator.create(folder.resolve("single"), new DiskFileStore(), folder.resolve("backup"));
         long lost = publish("single");
-        Restore.restore(
+        BackupRestorer.restore(
                 folder.resolve("backup"),
                 folder.resolve("founder"),
                 new DiskFileStore(),

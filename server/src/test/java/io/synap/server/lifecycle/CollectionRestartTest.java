@@ -7,10 +7,10 @@ import io.synap.client.SynapClient;
 import io.synap.client.wire.Arguments;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.SessionId;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.log.WalTailer;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.transport.http.SessionTestClient;
@@ -36,7 +36,7 @@ class CollectionRestartTest {
         for (int start = 1; start <= 3; start++) {
             SynapServer server = TestServer.start(config);
             int port = TestServer.httpPort(server);
-            try (SessionTestClient speaker = SessionTestClient.byProtobuf(port, new SessionId(1, 1));
+            try (SessionTestClient speaker = SessionTestClient.byProtobuf(port, new IdempotencySessionId(1, 1));
                     SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
                 assertThat(speaker.ask(1, 1, TRANSACTION)).contains("[{'length':2,'key':'l'},{'value':1,");
                 assertThat(speaker.ask(2, 1, "list.lpop {'key':'l'}")).contains("['a']");
@@ -91,7 +91,7 @@ class CollectionRestartTest {
     /** The number of operations in each record that has a reply. */
     private static List<Integer> recordsWithReplies(OperationLog log) throws IOException {
         List<Integer> sizes = new ArrayList<>();
-        try (OperationLogTailer follower = log.follow(log.oldest())) {
+        try (WalTailer follower = log.follow(log.oldest())) {
             while (follower.next(log.readableEnd())) {
                 if (EncodedOperation.type(follower.operation()) == OperationType.REMEMBER) {
                     sizes.add(follower.parts());

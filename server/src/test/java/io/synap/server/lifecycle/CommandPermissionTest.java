@@ -12,7 +12,7 @@ import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.time.Clock;
@@ -36,7 +36,7 @@ class CommandPermissionTest {
         SynapConfig config = SynapConfig.load(
                 null, Map.of(), List.of("persistence.enabled=false", "http.enabled=false", "resp.port=0"));
         server = TestServer.start(
-                LoadedConfig.of(config), Clock.systemUTC(), NOTHING, new TracingWiring(Tracing.OFF, null));
+                LoadedConfig.of(config), Clock.systemUTC(), NOTHING, new TracingWiring(RequestTracer.OFF, null));
     }
 
     @AfterAll

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.core.account.RecordAccountStore;
+import io.synap.server.core.account.SystemRecordAccountStore;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +41,7 @@ class FeatureLevelTest {
         }
         Eventually.until(() -> level.allows(2));
         assertThat(level.get()).isEqualTo(2);
-        new RecordAccountStore(server.storage().node())
+        new SystemRecordAccountStore(server.storage().node())
                 .write("role/r", 0, "{\"grants\":[{\"resource\":\"replay:a\",\"actions\":[\"write\"]}]}")
                 .toCompletableFuture()
                 .join();

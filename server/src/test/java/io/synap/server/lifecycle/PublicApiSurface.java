@@ -1,10 +1,10 @@
 package io.synap.server.lifecycle;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliContext;
 import io.synap.client.SynapClient;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.process.RespClient;
 import java.io.File;
@@ -43,9 +43,9 @@ final class PublicApiSurface {
                 .filter(line -> !line.matches("# TYPE jvm_gc_(pause|concurrent_phase).*"))
                 .forEach(line -> names.facts.add("metric " + line.substring("# TYPE ".length())));
         names.addRedisCommands(respPort);
-        try (CommandContext here = CommandContext.ofProcess()) {
-            CommandLine synap = new CommandLine(new SynapCommand());
-            ClientCommands.addTo(synap, here);
+        try (CliContext here = CliContext.ofProcess()) {
+            CommandLine synap = new CommandLine(new RootCliCommand());
+            CliCommandRegistry.addTo(synap, here);
             names.addOptions("synap", synap);
         }
         names.addTypes();

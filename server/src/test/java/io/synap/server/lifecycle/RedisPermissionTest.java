@@ -3,8 +3,8 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountFixture;
@@ -147,7 +147,7 @@ class RedisPermissionTest {
     void aClientWithoutCredentialsCanOnlyAuthenticate() throws IOException {
         List<String> passed = new ArrayList<>();
         for (CommandSpec spec : CommandCatalogue.ALL) {
-            if (!spec.redisName().isEmpty() && !spec.has(CommandFlag.NO_AUTH)) {
+            if (!spec.redisName().isEmpty() && !spec.has(RedisCommandFlag.NO_AUTH)) {
                 try (RespClient client = new RespClient(server.respPort())) {
                     String reply = String.valueOf(client.call(request(spec)));
                     if (!reply.contains("NOAUTH")) {

@@ -10,7 +10,6 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
-import io.synap.protocol.operation.RecordOperation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Field;
@@ -18,7 +17,8 @@ import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.protocol.operation.SystemRecordOperation;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.command.CommandCatalogue;
@@ -265,7 +265,8 @@ final class ServerRoleTest {
                 .forEach((name, record) -> replay(
                         to,
                         record.name(),
-                        new RecordOperation.Put(record.name(), record.value(), RecordOperation.ANY_VERSION)));
+                        new SystemRecordOperation.Put(
+                                record.name(), record.value(), SystemRecordOperation.ANY_VERSION)));
     }
 
     /** Applies an operation as if a primary had sent it. */
@@ -275,7 +276,7 @@ final class ServerRoleTest {
         long operation = batch.operation(0);
         int shard = HashSlots.shardOf(name.toArray());
         DataNode node = to.storage().node();
-        node.replay(new RecordBuilder()
+        node.replay(new WalRecordBuilder()
                 .begin(node.time().now())
                 .add(shard, node.engine().sequence(shard) + 1, operation, EncodedOperation.length(operation)));
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.replication.NodePersistence;
@@ -15,10 +15,10 @@ import io.synap.server.Eventually;
 import io.synap.server.config.MetricsConfig;
 import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.metrics.ExpositionFormat;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExpirySweeper;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.kv.KeyspaceMetrics;
@@ -37,9 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The metrics of keys, log and snapshots show the state of a real node. */
 final class StorageMetricsTest {
-    private final Telemetry telemetry =
-            new Telemetry(new MetricsConfig(true, "synap_", Map.of(), false, 100), Path.of("."));
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(1, AccessTracking.NONE, 1 << 20));
+    private final MetricSourceRegistry telemetry =
+            new MetricSourceRegistry(new MetricsConfig(true, "synap_", Map.of(), false, 100), Path.of("."));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1 << 20));
 
     @TempDir
     Path folder;
@@ -97,7 +97,7 @@ final class StorageMetricsTest {
             long startNanos = System.nanoTime();
             disk.hold();
             try {
-                MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+                DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
                 DataNode node =
                         new DataNode(engine, stored.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
 

@@ -16,7 +16,7 @@ import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.config.LoadedConfig;
 import io.synap.server.config.SynapConfig;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -66,7 +66,7 @@ class TracedRequestsTest {
                                 "persistence.fsync=always"))),
                 Clock.systemUTC(),
                 List.of(),
-                new TracingWiring(new Tracing(tracers.get("test"), 1), null));
+                new TracingWiring(new RequestTracer(tracers.get("test"), 1), null));
         address = TestServer.httpAddress(server);
     }
 

@@ -7,7 +7,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.HashSlots;
 import io.synap.server.Eventually;
-import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.process.RespClient;
 import io.synap.server.transport.resp.KeyCommandGenerator;
 import java.io.IOException;
@@ -211,7 +211,7 @@ class UnifiedKeyspaceTest {
             call("SET old" + i + " " + "v".repeat(10_000));
         }
         call("SELECT 0");
-        MemoryBudget budget = TestServer.node(server).budget();
+        DataMemoryBudget budget = TestServer.node(server).budget();
         budget.change(budget.usedBytes() + 100_000, EvictionPolicy.ALLKEYS_LRU);
         try {
             assertThat(call("SET large " + "v".repeat(600_000))).isEqualTo("OK");

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.URI;
@@ -76,7 +76,7 @@ class AlertCrashTest {
         Map<String, Set<String>> told = new HashMap<>();
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
             Eventually.untilAskingRarely(() -> {
-                new ProjectRooms(client, "shop")
+                new LogProjectRooms(client, "shop")
                         .room("told")
                         .events(From.first())
                         .map(event -> SnakeCaseJson.read(event.value(), JsonNode.class))

@@ -2,12 +2,12 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.Eventually;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,16 +80,16 @@ class ClusterMembersTest {
     /** What {@code synap cluster status} prints. */
     private String printedStatus(int member) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        CommandLine line = new CommandLine(new SynapCommand());
-        ClientCommands.addTo(
+        CommandLine line = new CommandLine(new RootCliCommand());
+        CliCommandRegistry.addTo(
                 line,
-                new CommandContext(
+                new CliContext(
                         InputStream.nullInputStream(),
                         printed,
                         printed,
                         TerminalInfo.NONE,
                         Map.of(),
-                        new ClientConnectionCache()));
+                        new CliClientCache()));
         String server = members.address(member) + ":" + members.get(member).httpPort();
         line.execute("cluster", "status", "--server", server);
         return printed.toString(StandardCharsets.UTF_8);

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.URI;
@@ -126,7 +126,7 @@ class LogCrashTest {
 
     private void check(ServerProcess server) {
         try (SynapClient client = SynapClient.connect("127.0.0.1:" + server.httpPort())) {
-            ProjectRooms rooms = new ProjectRooms(client, "shop");
+            LogProjectRooms rooms = new LogProjectRooms(client, "shop");
             Eventually.until(() -> rooms.backlog().length() == 0);
             Map<Integer, Long> stored = rooms.records()
                     .events(From.first())

@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.transport.http.SessionTestClient;
 import java.io.IOException;
 import java.net.URI;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A request whose answer a hard stop took away can be sent again: what was done is not done twice. */
 @Tag("ci")
 class SessionCrashTest {
-    private static final SessionId SESSION = new SessionId(0x5e55, 10);
+    private static final IdempotencySessionId SESSION = new IdempotencySessionId(0x5e55, 10);
 
     private static final List<String> REQUESTS = List.of(
             "kv.incr {'key':'n','amount':5}",

@@ -4,8 +4,8 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
@@ -21,7 +21,7 @@ public final class QueueSpeedMain {
     private static final int BATCH = 32;
     private static final int PAYLOAD_BYTES = 100;
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final OperationWriter writer = new OperationWriter();
     private final OperationOutcome outcome = new OperationOutcome();
     private final long name;
@@ -32,7 +32,7 @@ public final class QueueSpeedMain {
     private final int[] deliveries = new int[BATCH];
     private int received;
     private long now = 1_000_000;
-    private final ValueSink sink = message -> {
+    private final OperationResultSink sink = message -> {
         ids[received] = QueueMessageBlock.id(message);
         deliveries[received++] = QueueMessageBlock.deliveryNumber(message);
     };

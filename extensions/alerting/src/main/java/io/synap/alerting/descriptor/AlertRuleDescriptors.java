@@ -1,10 +1,10 @@
 package io.synap.alerting.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -18,13 +18,13 @@ import static io.synap.protocol.command.JsonType.NULL;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of alert rules. Immutable. */
@@ -108,8 +108,8 @@ public final class AlertRuleDescriptors {
             ID,
             TYPE,
             RULE_SETTINGS,
-            LogFields.CREATED_MS,
-            LogFields.UPDATED_MS,
+            LogCommandFields.CREATED_MS,
+            LogCommandFields.UPDATED_MS,
             STATE,
             FIRING,
             integer("pending", "The number of alerts that wait for the end of for_ms."),
@@ -150,33 +150,35 @@ public final class AlertRuleDescriptors {
             string("timestamp", "The time of the evaluation, in ISO 8601."),
             field("data", NOTIFICATION_DATA_TYPE, "The rule and its alerts."));
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec CREATE_ALERT_RULE = ALL.configure(
                     "logs.create_alert_rule", "Creates an alert rule.")
             .takes(ID, TYPE, RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
-            .at(Route.post(PROJECT_PATH + "/alerts/rules").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/rules").status(201));
     public static final CommandSpec LIST_ALERT_RULES = ALL.read(
                     "logs.list_alert_rules", "Lists the alert rules of a project.")
-            .takes(filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogFields.CREATED_MS), LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(ALERT_RULE_TYPE, "The rules."))
-            .at(Route.get(PROJECT_PATH + "/alerts/rules"));
+            .takes(
+                    filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogCommandFields.CREATED_MS),
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(ALERT_RULE_TYPE, "The rules."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules"));
     public static final CommandSpec GET_ALERT_RULE = ALL.read(
                     "logs.get_alert_rule", "Shows an alert rule with its state.")
             .takes(ID)
             .answers(ALERT_RULE_TYPE)
-            .at(Route.get(PROJECT_PATH + "/alerts/rules/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec UPDATE_ALERT_RULE = ALL.configure(
                     "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
             .takes(ID, optional(TYPE), RULE_SETTINGS)
             .answers(ALERT_RULE_TYPE)
-            .at(Route.put(PROJECT_PATH + "/alerts/rules/{id}"));
+            .at(CommandRoute.put(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
-            .answers(ID, LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/alerts/rules/{id}"));
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
             .takes(optional(ID, TYPE), RULE_SETTINGS)
@@ -188,12 +190,14 @@ public final class AlertRuleDescriptors {
                     flag(
                             "partial",
                             "Whether records were left out, because the time was up or they are not processed yet."))
-            .at(Route.post(PROJECT_PATH + "/alerts/dry-run"));
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/dry-run"));
     public static final CommandSpec LIST_ALERTS = ALL.read(
                     "logs.list_alerts", "Lists the alerts that are pending or firing.")
-            .takes(filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS), LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
-            .at(Route.get(PROJECT_PATH + "/alerts"));
+            .takes(
+                    filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts"));
 
     private AlertRuleDescriptors() {}
 }

@@ -1,10 +1,10 @@
 package io.synap.alerting.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -14,13 +14,13 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.net.URL;
 import java.time.Duration;
 
@@ -67,7 +67,7 @@ public final class NotificationDescriptors {
             optional(ROOM, URL, TO),
             ATTEMPTS_MAX,
             BACKOFF_MS,
-            LogFields.CREATED_MS,
+            LogCommandFields.CREATED_MS,
             integer("waiting", "The notifications in its queue."),
             integer("dead_letters", "The notifications that it has given up."),
             integer("dead_letters_dropped", "The dead letters that were removed because there were too many."),
@@ -88,32 +88,32 @@ public final class NotificationDescriptors {
             optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "What was to be sent.")));
     private static final FieldSchema CHANNEL_SETTINGS = optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS);
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec CREATE_CHANNEL = ALL.configure(
                     "logs.create_channel", "Creates a channel for the notifications of alerts.")
             .takes(ID, TYPE, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE, optional(SECRET))
-            .at(Route.post(PROJECT_PATH + "/alerts/channels").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels").status(201));
     public static final CommandSpec LIST_CHANNELS = ALL.read("logs.list_channels", "Lists the channels of a project.")
-            .takes(filters(ID, TYPE, LogFields.CREATED_MS), LIST_OPTIONS)
-            .answers(LogFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
-            .at(Route.get(PROJECT_PATH + "/alerts/channels"));
+            .takes(filters(ID, TYPE, LogCommandFields.CREATED_MS), LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels"));
     public static final CommandSpec GET_CHANNEL = ALL.read(
                     "logs.get_channel", "Shows a channel with the state of its queue.")
             .takes(ID)
             .answers(ALERT_CHANNEL_TYPE)
-            .at(Route.get(PROJECT_PATH + "/alerts/channels/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec UPDATE_CHANNEL = ALL.configure(
                     "logs.update_channel", "Changes those settings of a channel that are given.")
             .takes(ID, CHANNEL_SETTINGS)
             .answers(ALERT_CHANNEL_TYPE)
-            .at(Route.put(PROJECT_PATH + "/alerts/channels/{id}"));
+            .at(CommandRoute.put(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec DELETE_CHANNEL = ALL.configure(
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
-            .answers(ID, LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/alerts/channels/{id}"));
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
             .takes(NOTIFICATION_ID)
@@ -122,35 +122,35 @@ public final class NotificationDescriptors {
                     string("status", "How the attempt has ended within 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
                     optional(string("error", "Why it has failed.")))
-            .at(Route.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
                     "logs.list_dead_notifications", "Lists what a channel has not delivered.")
-            .takes(ID, filters(MESSAGE_ID, REASON, LogFields.ERROR_TEXT, DIED_MS), LIST_OPTIONS)
-            .answers(LogFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
-            .at(Route.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .takes(ID, filters(MESSAGE_ID, REASON, LogCommandFields.ERROR_TEXT, DIED_MS), LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
                     "logs.redrive_notifications", "Sends the dead letters of a channel again.")
             .takes(ID, optional(MESSAGE_IDS))
-            .answers(LogFields.ENTRY_COUNT)
-            .at(Route.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
+            .answers(LogCommandFields.ENTRY_COUNT)
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
     public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = ALL.configure(
                     "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
             .takes(ID)
-            .answers(LogFields.ENTRY_COUNT)
-            .at(Route.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
+            .answers(LogCommandFields.ENTRY_COUNT)
+            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec CREATE_SILENCE = ALL.configure(
                     "logs.create_silence", "Holds back the notifications of some alerts for a time.")
             .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
             .answers(ALERT_SILENCE_TYPE)
-            .at(Route.post(PROJECT_PATH + "/alerts/silences").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/alerts/silences").status(201));
     public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
             .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
-            .answers(LogFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
-            .at(Route.get(PROJECT_PATH + "/alerts/silences"));
+            .answers(LogCommandFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/silences"));
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
-            .answers(ID, LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/alerts/silences/{id}"));
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")
             .takes(
@@ -165,8 +165,8 @@ public final class NotificationDescriptors {
                             AlertRuleDescriptors.SUPPRESSED,
                             NOTIFICATION),
                     LIST_OPTIONS)
-            .answers(LogFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
-            .at(Route.get(PROJECT_PATH + "/alerts/history"));
+            .answers(LogCommandFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
+            .at(CommandRoute.get(PROJECT_PATH + "/alerts/history"));
 
     private NotificationDescriptors() {}
 }

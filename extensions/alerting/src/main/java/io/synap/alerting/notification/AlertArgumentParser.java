@@ -2,7 +2,7 @@ package io.synap.alerting.notification;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -47,11 +47,16 @@ public final class AlertArgumentParser {
 
     /** Refuses a further item of a project that has its id, or has too many. */
     public static void checkFree(
-            MetadataStore catalogue, MetadataStore.Kind<?> kind, String project, String id, int max, int allMax) {
-        if (catalogue.find(kind, catalogue.project(project).id(), id).isPresent()) {
+            ProjectMetadataStore metadata,
+            ProjectMetadataStore.Kind<?> kind,
+            String project,
+            String id,
+            int max,
+            int allMax) {
+        if (metadata.find(kind, metadata.project(project).id(), id).isPresent()) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the project has a " + kind.name() + " '" + id + "' already");
         }
-        if (catalogue.list(kind, project).size() >= max || catalogue.list(kind).size() >= allMax) {
+        if (metadata.list(kind, project).size() >= max || metadata.list(kind).size() >= allMax) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "a project has at most " + max + " " + kind.name() + "s, and a server " + allMax);

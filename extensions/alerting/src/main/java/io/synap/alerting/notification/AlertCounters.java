@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -21,7 +21,7 @@ public final class AlertCounters implements ExtensionMetrics {
     public final AtomicLong deadLetters = new AtomicLong();
 
     @Override
-    public void collect(MetricCollector to) {
+    public void collect(MetricScrapeSink to) {
         to.counter("logs_alert_evaluations_total", "Evaluations of alert rules, by result.", points -> {
             points.add(evaluations, "result", "ok");
             points.add(failedEvaluations, "result", "failed");

@@ -8,7 +8,7 @@ import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,11 +49,11 @@ final class AlertHistory {
 
     private AlertHistory() {}
 
-    private static RoomHandle room(ProjectRooms project) {
+    private static RoomHandle room(LogProjectRooms project) {
         return project.room(ReservedNames.PREFIX + "alert-history:" + project.project());
     }
 
-    static void append(ProjectRooms project, AlertTransitionBatch report) {
+    static void append(LogProjectRooms project, AlertTransitionBatch report) {
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (AlertTransition change : report.changes()) {
             Row row = new Row(
@@ -76,12 +76,12 @@ final class AlertHistory {
         room(project).publishAll(events);
     }
 
-    static ExtensionReply list(ProjectRooms project, ExtensionRequest request) {
+    static ExtensionReply list(LogProjectRooms project, ExtensionRequest request) {
         return FIELDS.answer(
                 request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
     }
 
-    static void delete(ProjectRooms project) {
+    static void delete(LogProjectRooms project) {
         room(project).deleteIfExists();
     }
 }

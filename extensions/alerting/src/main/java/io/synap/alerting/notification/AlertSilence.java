@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.List;
 import java.util.Map;
 
@@ -12,12 +12,13 @@ import java.util.Map;
  */
 public record AlertSilence(
         String project, String id, Map<String, String> matchers, long startsMs, long endsMs, String comment) {
-    static final MetadataStore.Kind<AlertSilence> KIND = new MetadataStore.Kind<>("silence", AlertSilence.class);
+    static final ProjectMetadataStore.Kind<AlertSilence> KIND =
+            new ProjectMetadataStore.Kind<>("silence", AlertSilence.class);
 
     /** Those of a project that are in force. */
     public static List<AlertSilence> active(LogProjectStore store, String project) {
         long now = store.nowMillis();
-        return store.catalogue().list(KIND, project).stream()
+        return store.metadata().list(KIND, project).stream()
                 .filter(silence -> silence.state(now).equals("active"))
                 .toList();
     }

@@ -5,7 +5,7 @@ import static io.synap.alerting.descriptor.NotificationDescriptors.DURATION_MS;
 import static io.synap.alerting.descriptor.NotificationDescriptors.ENDS_MS;
 import static io.synap.alerting.descriptor.NotificationDescriptors.MATCHERS;
 import static io.synap.alerting.descriptor.NotificationDescriptors.STARTS_MS;
-import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
@@ -15,7 +15,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import java.util.Map;
 import java.util.UUID;
@@ -38,15 +38,15 @@ final class AlertSilenceCommands {
             .orderedBy("ends_ms", true);
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
 
     AlertSilenceCommands(LogProjectStore store) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(NotificationDescriptors.CREATE_SILENCE, request -> catalogue.exclusively(() -> create(request)));
+        handlers.add(NotificationDescriptors.CREATE_SILENCE, request -> metadata.exclusively(() -> create(request)));
         handlers.add(NotificationDescriptors.LIST_SILENCES, this::list);
         handlers.add(NotificationDescriptors.DELETE_SILENCE, this::delete);
     }
@@ -68,12 +68,12 @@ final class AlertSilenceCommands {
                 starts,
                 ends,
                 request.line(COMMENT, ""));
-        catalogue.list(AlertSilence.KIND, project).stream()
+        metadata.list(AlertSilence.KIND, project).stream()
                 .filter(each -> each.endsMs() <= now)
-                .forEach(ended -> catalogue.remove(AlertSilence.KIND, project, ended.id()));
+                .forEach(ended -> metadata.remove(AlertSilence.KIND, project, ended.id()));
         AlertArgumentParser.checkFree(
-                catalogue, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
-        catalogue.put(AlertSilence.KIND, project, silence.id(), silence);
+                metadata, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
+        metadata.put(AlertSilence.KIND, project, silence.id(), silence);
         return ExtensionReply.of(json(new Row(silence, silence.state(now))));
     }
 
@@ -81,7 +81,7 @@ final class AlertSilenceCommands {
         long now = store.nowMillis();
         return FIELDS.answer(
                 request,
-                catalogue.list(AlertSilence.KIND, store.projectId(request)).stream()
+                metadata.list(AlertSilence.KIND, store.projectId(request)).stream()
                         .map(silence -> new Row(silence, silence.state(now))),
                 AlertSilenceCommands::json);
     }
@@ -89,8 +89,8 @@ final class AlertSilenceCommands {
     private ExtensionReply delete(ExtensionRequest request) {
         String project = store.projectId(request);
         String id = request.text(ID);
-        var _ = catalogue.get(AlertSilence.KIND, project, id, ErrorCode.SILENCE_NOT_FOUND);
-        catalogue.remove(AlertSilence.KIND, project, id);
+        var _ = metadata.get(AlertSilence.KIND, project, id, ErrorCode.SILENCE_NOT_FOUND);
+        metadata.remove(AlertSilence.KIND, project, id);
         return ExtensionReply.deleted(id);
     }
 

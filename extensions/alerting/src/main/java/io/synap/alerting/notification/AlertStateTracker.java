@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The alerts of one {@link AlertOrigin}, from one evaluation to the next. It reads no clock. Stateless. */
+/** The alerts of one {@link AlertNotificationPolicy}, from one evaluation to the next. It reads no clock. Stateless. */
 public final class AlertStateTracker {
     public static final String PENDING = "pending";
     public static final String FIRING = "firing";
@@ -53,7 +53,7 @@ public final class AlertStateTracker {
      * @param coolingMax how many resolved alerts are kept for their cooldown, the latest first
      */
     public static Step step(
-            AlertOrigin origin,
+            AlertNotificationPolicy origin,
             List<Alert> before,
             List<AlertMatch> findings,
             List<AlertSilence> silences,
@@ -91,7 +91,7 @@ public final class AlertStateTracker {
     }
 
     private static Alert holding(
-            AlertOrigin origin, Alert last, AlertMatch finding, List<AlertSilence> silences, long millis) {
+            AlertNotificationPolicy origin, Alert last, AlertMatch finding, List<AlertSilence> silences, long millis) {
         boolean waits = last.status().equals(PENDING) && origin.forMs() > Math.max(0, millis - last.startedMs());
         boolean isNotified = last.status().equals(FIRING) && last.suppressed() == null;
         if (waits || isNotified) {
@@ -105,7 +105,7 @@ public final class AlertStateTracker {
                 FIRING, finding, last.startedMs(), suppressed, suppressed == null ? millis : last.notifiedMs());
     }
 
-    private static boolean isCooling(AlertOrigin origin, Alert alert, long millis) {
+    private static boolean isCooling(AlertNotificationPolicy origin, Alert alert, long millis) {
         return alert.notifiedMs() != 0 && Math.max(0, millis - alert.notifiedMs()) < origin.cooldownMs();
     }
 }

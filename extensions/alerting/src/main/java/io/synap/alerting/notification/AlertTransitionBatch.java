@@ -13,9 +13,9 @@ import java.util.UUID;
  * @param groupsOmitted groups for which the condition holds and that are not tracked
  */
 public record AlertTransitionBatch(
-        String id, long timeMs, AlertOrigin origin, List<AlertTransition> changes, long groupsOmitted) {
+        String id, long timeMs, AlertNotificationPolicy origin, List<AlertTransition> changes, long groupsOmitted) {
     public static AlertTransitionBatch of(
-            long timeMs, AlertOrigin origin, List<AlertTransition> changes, long groupsOmitted) {
+            long timeMs, AlertNotificationPolicy origin, List<AlertTransition> changes, long groupsOmitted) {
         return new AlertTransitionBatch(
                 "msg_" + UUID.randomUUID().toString().replace("-", ""), timeMs, origin, changes, groupsOmitted);
     }

@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
 import io.synap.extension.storage.ReservedNames;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.List;
 
 /**
@@ -21,8 +21,8 @@ record NotificationChannel(
         int attemptsMax,
         long backoffMs,
         long createdMs) {
-    static final MetadataStore.Kind<NotificationChannel> KIND =
-            new MetadataStore.Kind<>("channel", NotificationChannel.class);
+    static final ProjectMetadataStore.Kind<NotificationChannel> KIND =
+            new ProjectMetadataStore.Kind<>("channel", NotificationChannel.class);
     static final String ROOM = "room";
     static final String WEBHOOK = "webhook";
     static final String EMAIL = "email";

@@ -7,7 +7,7 @@ import static io.synap.alerting.descriptor.NotificationDescriptors.SECRET;
 import static io.synap.alerting.descriptor.NotificationDescriptors.TO;
 import static io.synap.alerting.descriptor.NotificationDescriptors.TYPE;
 import static io.synap.alerting.descriptor.NotificationDescriptors.URL;
-import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
@@ -22,7 +22,7 @@ import io.synap.extension.http.WebhookSignature;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -55,27 +55,27 @@ final class NotificationChannelCommands {
             .searching("id");
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
     private final NotificationDispatcher channels;
     private final BiFunction<String, String, List<String>> users;
 
     NotificationChannelCommands(
             LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         this.channels = channels;
         this.users = users;
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> catalogue.exclusively(() -> create(request)));
+        handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> metadata.exclusively(() -> create(request)));
         handlers.add(NotificationDescriptors.LIST_CHANNELS, this::list);
         handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request))));
         handlers.add(
                 NotificationDescriptors.UPDATE_CHANNEL,
-                request -> catalogue.exclusively(() -> ExtensionReply.of(json(save(named(request), request)))));
+                request -> metadata.exclusively(() -> ExtensionReply.of(json(save(named(request), request)))));
         handlers.add(
-                NotificationDescriptors.DELETE_CHANNEL, request -> catalogue.exclusively(() -> delete(named(request))));
+                NotificationDescriptors.DELETE_CHANNEL, request -> metadata.exclusively(() -> delete(named(request))));
     }
 
     private NotificationChannel named(ExtensionRequest request) {
@@ -85,7 +85,7 @@ final class NotificationChannelCommands {
     private ExtensionReply create(ExtensionRequest request) {
         String id = LogProjectStore.checkId("channel", request.text(ID));
         AlertArgumentParser.checkFree(
-                catalogue, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
+                metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
         String type = request.text(TYPE);
         if (!TYPES.containsValue(type)) {
             throw ExtensionRequest.invalid("type must be room, webhook or email");
@@ -141,7 +141,7 @@ final class NotificationChannelCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         String project = store.projectId(request);
-        return FIELDS.answer(request, catalogue.list(NotificationChannel.KIND, project).stream(), this::json);
+        return FIELDS.answer(request, metadata.list(NotificationChannel.KIND, project).stream(), this::json);
     }
 
     private ExtensionReply delete(NotificationChannel channel) {

@@ -1,7 +1,7 @@
 package io.synap.alerting.notification;
 
 import static io.synap.alerting.descriptor.NotificationDescriptors.MESSAGE_IDS;
-import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -86,7 +86,7 @@ final class NotificationDeliveryCommands {
 
     private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
         long now = store.nowMillis();
-        AlertOrigin origin = new AlertOrigin(
+        AlertNotificationPolicy origin = new AlertNotificationPolicy(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
         AlertTransition change = new AlertTransition(
                 AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
@@ -99,9 +99,9 @@ final class NotificationDeliveryCommands {
                                 new AlertNotification(example.id(), "alert.test", example.timestamp(), example.data())),
                         PublishOptions.none().maxDeliveries(1))
                 .messageId();
-        ChannelDeliveryWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());
+        NotificationWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());
         deliveryWorker.wake();
-        Optional<ChannelDeliveryWorker.Attempt> attempt;
+        Optional<NotificationWorker.Attempt> attempt;
         try {
             attempt = deliveryWorker.await(messageId, TEST_WAIT);
         } catch (InterruptedException stopped) {
@@ -110,7 +110,7 @@ final class NotificationDeliveryCommands {
         }
         ObjectNode json = SnakeCaseJson.object().put("id", example.id());
         json.put("status", attempt.isEmpty() ? "waiting" : "delivered");
-        attempt.map(ChannelDeliveryWorker.Attempt::error)
+        attempt.map(NotificationWorker.Attempt::error)
                 .ifPresent(error -> json.put("status", "failed").put("error", error));
         return ExtensionReply.of(json);
     }

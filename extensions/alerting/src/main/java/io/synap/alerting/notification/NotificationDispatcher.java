@@ -9,12 +9,12 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -33,22 +33,22 @@ public final class NotificationDispatcher {
 
     private final AlertCounters counters;
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
     private final NotificationSender sender;
     private final BlockingQueues<byte[]> queues;
 
     // Guarded by this.
-    private final Map<String, ChannelDeliveryWorker> deliveryWorkers = new HashMap<>();
+    private final Map<String, NotificationWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
     public NotificationDispatcher(
             LogProjectStore store,
             AlertCounters counters,
             NotificationSettings settings,
-            OutboundTransport outboundTransport) {
+            HttpAndMailTransport outboundTransport) {
         this.counters = counters;
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         BlockingRooms<byte[]> rooms =
                 store.client().durable(Durability.DISK).rooms(Codec.bytes()).blocking();
         this.sender = new NotificationSender(rooms::publish, settings, outboundTransport, store.clock());
@@ -80,25 +80,24 @@ public final class NotificationDispatcher {
     /** Should be called regularly: a queue can have been unavailable, or its project can have been restored. */
     public void wakeAll() {
         wakeLanes();
-        catalogue.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
+        metadata.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
     }
 
     private void wakeLanes() {
-        catalogue
-                .list(NotificationChannel.KIND)
+        metadata.list(NotificationChannel.KIND)
                 .forEach(channel ->
                         deliveryWorker(channel.project(), channel.id()).wake());
     }
 
     public synchronized void stop() {
         started = false;
-        deliveryWorkers.values().forEach(ChannelDeliveryWorker::close);
+        deliveryWorkers.values().forEach(NotificationWorker::close);
         deliveryWorkers.clear();
     }
 
     /** The projects that have a channel. */
     public List<String> projects() {
-        return catalogue.list(NotificationChannel.KIND).stream()
+        return metadata.list(NotificationChannel.KIND).stream()
                 .map(NotificationChannel::project)
                 .distinct()
                 .toList();
@@ -114,7 +113,7 @@ public final class NotificationDispatcher {
      * has had in the last hour, and the history shows each change once.
      */
     public void publish(AlertTransitionBatch report) {
-        AlertOrigin origin = report.origin();
+        AlertNotificationPolicy origin = report.origin();
         report.notification().ifPresent(notification -> {
             // A key keeps a resolved alert behind its firing, also during retries.
             PublishOptions options = PublishOptions.none().dedupId(report.id()).orderingKey(origin.id());
@@ -133,12 +132,12 @@ public final class NotificationDispatcher {
 
     /** Removes the queues and the history of a project. */
     public void forget(String project) {
-        catalogue.list(NotificationChannel.KIND, project).forEach(this::remove);
-        AlertHistory.delete(new ProjectRooms(store.client(), project));
+        metadata.list(NotificationChannel.KIND, project).forEach(this::remove);
+        AlertHistory.delete(new LogProjectRooms(store.client(), project));
     }
 
     NotificationChannel find(String project, String id) {
-        return catalogue.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
+        return metadata.get(NotificationChannel.KIND, project, id, ErrorCode.CHANNEL_NOT_FOUND);
     }
 
     /** @throws SynapException CHANNEL_REFUSED, INVALID_ARGUMENT */
@@ -159,38 +158,38 @@ public final class NotificationDispatcher {
                         .dedupWindow(Duration.ofHours(1))
                         .maxDeliveries(channel.attemptsMax())
                         .backoff(backoff, BACKOFF_MAX));
-        catalogue.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
+        metadata.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
     }
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void restoreQueue(String project, String id) {
         if (!StorageCalls.unless(
                 ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
-            catalogue.runExclusively(
-                    () -> catalogue.find(NotificationChannel.KIND, project, id).ifPresent(this::save));
+            metadata.runExclusively(
+                    () -> metadata.find(NotificationChannel.KIND, project, id).ifPresent(this::save));
         }
     }
 
     void remove(NotificationChannel channel) {
         synchronized (this) {
-            Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(ChannelDeliveryWorker::close);
+            Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(NotificationWorker::close);
         }
         // Between the two steps, restoreQueue would create a queue that nothing deletes.
-        catalogue.runExclusively(() -> {
+        metadata.runExclusively(() -> {
             StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
-            catalogue.remove(NotificationChannel.KIND, channel.project(), channel.id());
+            metadata.remove(NotificationChannel.KIND, channel.project(), channel.id());
         });
     }
 
     /** A closed one if this server does not deliver. */
-    synchronized ChannelDeliveryWorker deliveryWorker(String project, String id) {
+    synchronized NotificationWorker deliveryWorker(String project, String id) {
         if (!started) {
-            ChannelDeliveryWorker idle = new ChannelDeliveryWorker(store, counters, sender, project, id);
+            NotificationWorker idle = new NotificationWorker(store, counters, sender, project, id);
             idle.close();
             return idle;
         }
         return deliveryWorkers.computeIfAbsent(
                 NotificationChannel.queue(project, id),
-                queue -> new ChannelDeliveryWorker(store, counters, sender, project, id));
+                queue -> new NotificationWorker(store, counters, sender, project, id));
     }
 }

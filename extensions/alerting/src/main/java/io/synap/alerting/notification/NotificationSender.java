@@ -3,7 +3,7 @@ package io.synap.alerting.notification;
 import io.synap.client.room.NewEvent;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
@@ -30,13 +30,13 @@ final class NotificationSender {
     private final BiConsumer<String, NewEvent<byte[]>> rooms;
     private final NotificationSettings settings;
     private final WebhookClient webhooks;
-    private final OutboundTransport outboundTransport;
+    private final HttpAndMailTransport outboundTransport;
 
     /** @param rooms publishes an event to a room */
     NotificationSender(
             BiConsumer<String, NewEvent<byte[]>> rooms,
             NotificationSettings settings,
-            OutboundTransport outboundTransport,
+            HttpAndMailTransport outboundTransport,
             Clock clock) {
         this.rooms = rooms;
         this.settings = settings;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Tells for which groups a {@link AlertTrigger} holds. Confined to one thread at a time, which may wait. */
+/** Tells for which groups a {@link AlertConditionSpec} holds. Confined to one thread at a time, which may wait. */
 interface AlertCondition {
     /**
      * When a condition is evaluated.

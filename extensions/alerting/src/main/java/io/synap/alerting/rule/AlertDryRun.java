@@ -1,15 +1,15 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertNotification;
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransition;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.client.room.From;
-import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.FilteredLogScan;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -33,11 +33,11 @@ record AlertDryRun(
     private static final Duration TIME_MAX = Duration.ofSeconds(2);
 
     static AlertDryRun of(LogProjectStore store, AlertService all, AlertRule rule, int groupsMax) {
-        AlertOrigin origin = rule.origin();
-        ProjectRooms rooms = store.rooms(origin.project());
-        CommittedRecordReader feed = new CommittedRecordReader(store, rooms);
+        AlertNotificationPolicy origin = rule.origin();
+        LogProjectRooms rooms = store.rooms(origin.project());
+        AlertLogReader feed = new AlertLogReader(store, rooms);
         long until = feed.untilMillis();
-        AlertTrigger trigger = rule.trigger();
+        AlertConditionSpec trigger = rule.trigger();
         AlertCondition condition;
         boolean isComplete = true;
         if (trigger.type().readsRecords()) {
@@ -45,12 +45,12 @@ record AlertDryRun(
             boolean needsGroups = trigger.type() == AlertRuleType.ABSENCE
                     && !trigger.groupBy().isEmpty();
             long from = until - (needsGroups ? 2 : 1) * trigger.windowMs();
-            RecordAlertCondition counts = new RecordAlertCondition(trigger, from, List.of());
+            LogCountAlertCondition counts = new LogCountAlertCondition(trigger, from, List.of());
             PatternIdResolver patterns = new PatternIdResolver(rooms);
             isComplete = feed.read(
                     From.time(Instant.ofEpochMilli(from)),
                     event -> counts.add(event, patterns, groupsMax),
-                    FilteredRecordScan.Progress.within(TIME_MAX));
+                    FilteredLogScan.Progress.within(TIME_MAX));
             condition = counts;
         } else {
             condition = all.condition(rule);
@@ -58,7 +58,7 @@ record AlertDryRun(
         Optional<AlertCondition.Outcome> found = condition.evaluate(
                 new AlertCondition.EvaluationContext(feed.untilMillis(), until, 0, Set.of(), groupsMax));
         AlertCondition.Outcome outcome = found.orElse(new AlertCondition.Outcome(List.of(), 0));
-        AlertOrigin atOnce = new AlertOrigin(
+        AlertNotificationPolicy atOnce = new AlertNotificationPolicy(
                 origin.project(), origin.id(), origin.name(), origin.severity(), origin.labels(), List.of(), 0, 0);
         List<AlertTransition> changes = AlertStateTracker.step(
                         atOnce, List.of(), outcome.findings(), AlertSilence.active(store, origin.project()), until, 0)

@@ -7,12 +7,12 @@ import static io.synap.alerting.descriptor.AlertRuleDescriptors.FOR_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.INTERVAL_MS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.LABELS;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.SEVERITY;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 
 import io.synap.alerting.notification.AlertArgumentParser;
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -23,15 +23,15 @@ import java.util.TreeMap;
  * @param firstOffset the end of the records at that time
  */
 record AlertRule(
-        AlertOrigin origin,
-        AlertTrigger trigger,
+        AlertNotificationPolicy origin,
+        AlertConditionSpec trigger,
         long intervalMs,
         boolean enabled,
         long createdMs,
         long updatedMs,
         long sinceMs,
         long firstOffset) {
-    static final MetadataStore.Kind<AlertRule> KIND = new MetadataStore.Kind<>("rule", AlertRule.class);
+    static final ProjectMetadataStore.Kind<AlertRule> KIND = new ProjectMetadataStore.Kind<>("rule", AlertRule.class);
 
     private static final int CHANNELS_MAX = 10;
 
@@ -41,16 +41,16 @@ record AlertRule(
 
     /** With the defaults of the type that a request names. */
     static AlertRule blank(ExtensionRequest request, String id, long now) {
-        AlertTrigger trigger = AlertTrigger.blank(request);
-        AlertOrigin origin =
-                new AlertOrigin(request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
+        AlertConditionSpec trigger = AlertConditionSpec.blank(request);
+        AlertNotificationPolicy origin = new AlertNotificationPolicy(
+                request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
         boolean isCheap = trigger.type() != AlertRuleType.ANOMALY && trigger.type() != AlertRuleType.QUERY;
         return new AlertRule(origin, trigger, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
     }
 
     /** With the settings that a request has. */
     AlertRule with(ExtensionRequest request, long now, long endOffset) {
-        AlertOrigin changed = new AlertOrigin(
+        AlertNotificationPolicy changed = new AlertNotificationPolicy(
                 origin.project(),
                 id(),
                 request.line(NAME, origin.name()),
@@ -59,7 +59,7 @@ record AlertRule(
                 request.texts(CHANNELS, origin.channels(), CHANNELS_MAX),
                 request.integer(FOR_MS, origin.forMs()),
                 request.integer(COOLDOWN_MS, origin.cooldownMs()));
-        AlertTrigger next = trigger.with(request);
+        AlertConditionSpec next = trigger.with(request);
         boolean isNew = sinceMs == 0;
         boolean goesOn = enabled && next.equals(trigger);
         return new AlertRule(

@@ -2,7 +2,7 @@ package io.synap.alerting.rule;
 
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.PATTERN_ID;
 import static io.synap.alerting.descriptor.AlertRuleDescriptors.TYPE;
-import static io.synap.logs.descriptor.LogFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
@@ -16,9 +16,9 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -78,13 +78,13 @@ final class AlertRuleCommands {
             .orderedBy("started_ms", true);
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
     private final AlertService alerts;
     private final NotificationDispatcher channels;
 
     AlertRuleCommands(LogProjectStore store, AlertService alerts, NotificationDispatcher channels) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         this.alerts = alerts;
         this.channels = channels;
     }
@@ -102,12 +102,12 @@ final class AlertRuleCommands {
     }
 
     private AlertRule named(ExtensionRequest request) {
-        return catalogue.get(AlertRule.KIND, request.project(), request.text(ID), ErrorCode.RULE_NOT_FOUND);
+        return metadata.get(AlertRule.KIND, request.project(), request.text(ID), ErrorCode.RULE_NOT_FOUND);
     }
 
     private AlertRule unused(ExtensionRequest request) {
         String id = LogProjectStore.checkId("rule", request.text(ID));
-        AlertArgumentParser.checkFree(catalogue, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
+        AlertArgumentParser.checkFree(metadata, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
         return AlertRule.blank(request, id, store.nowMillis());
     }
 
@@ -124,7 +124,7 @@ final class AlertRuleCommands {
         if (before.trigger().type() == AlertRuleType.PERFORMANCE) {
             request.caller().requireMetrics();
         }
-        ProjectRooms rooms = store.rooms(request.project());
+        LogProjectRooms rooms = store.rooms(request.project());
         AlertRule rule =
                 before.with(request, store.nowMillis(), rooms.records().info().nextOffset());
         rule.origin().channels().forEach(id -> channels.require(request.project(), id));
@@ -138,10 +138,10 @@ final class AlertRuleCommands {
         checkPattern(request);
         AlertRule saved;
         try {
-            saved = catalogue.exclusively(() -> {
+            saved = metadata.exclusively(() -> {
                 AlertRule rule = changed(before.get(), request);
                 AlertRuleState.table(store, request.project()).create();
-                catalogue.put(AlertRule.KIND, request.project(), rule.id(), rule);
+                metadata.put(AlertRule.KIND, request.project(), rule.id(), rule);
                 return rule;
             });
         } catch (SynapClientException unknown) {
@@ -155,7 +155,7 @@ final class AlertRuleCommands {
 
     private ExtensionReply delete(ExtensionRequest request) {
         AlertRule rule = named(request);
-        catalogue.remove(AlertRule.KIND, request.project(), rule.id());
+        metadata.remove(AlertRule.KIND, request.project(), rule.id());
         alerts.changed(request.project());
         return ExtensionReply.deleted(rule.id());
     }
@@ -167,7 +167,7 @@ final class AlertRuleCommands {
                 ? AlertRule.blank(
                         request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
                 : named(request);
-        int rules = catalogue.list(AlertRule.KIND, request.project()).size();
+        int rules = metadata.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(
                 store, alerts, changed(before, request), AlertService.groupsOfRule(alerts.groupsOfProject(), rules)));
     }
@@ -191,7 +191,7 @@ final class AlertRuleCommands {
 
     private Stream<Row> rows(String project) {
         List<AlertRule> rules =
-                catalogue.list(AlertRule.KIND, catalogue.project(project).id());
+                metadata.list(AlertRule.KIND, metadata.project(project).id());
         return rules.stream().map(rowsOf(project, rules.size()));
     }
 
@@ -208,7 +208,7 @@ final class AlertRuleCommands {
     private ExtensionReply show(AlertRule rule) {
         String project = rule.origin().project();
         return ExtensionReply.of(json(
-                rowsOf(project, catalogue.list(AlertRule.KIND, project).size()).apply(rule)));
+                rowsOf(project, metadata.list(AlertRule.KIND, project).size()).apply(rule)));
     }
 
     private static ObjectNode json(Row row) {

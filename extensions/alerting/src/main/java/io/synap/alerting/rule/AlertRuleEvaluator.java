@@ -1,7 +1,7 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
@@ -28,7 +28,7 @@ final class AlertRuleEvaluator {
     private final NotificationDispatcher channels;
     private final CompactedTable table;
 
-    private AlertOrigin origin;
+    private AlertNotificationPolicy origin;
 
     /** Null while the rule is disabled or deleted. */
     private @Nullable AlertCondition condition;
@@ -36,7 +36,7 @@ final class AlertRuleEvaluator {
     private long sinceMillis;
     private long intervalMillis;
     private long offset;
-    private List<RecordAlertCondition.Group> storedGroups = List.of();
+    private List<LogCountAlertCondition.Group> storedGroups = List.of();
     private boolean hasLostRecords;
     private volatile AlertRuleState.Status status = AlertRuleState.Status.NONE;
     private long dueMillis;
@@ -48,7 +48,10 @@ final class AlertRuleEvaluator {
     private long storedOffset;
 
     AlertRuleEvaluator(
-            LogProjectStore store, AlertCounters counters, NotificationDispatcher channels, AlertOrigin origin) {
+            LogProjectStore store,
+            AlertCounters counters,
+            NotificationDispatcher channels,
+            AlertNotificationPolicy origin) {
         this.counters = counters;
         this.store = store;
         this.channels = channels;
@@ -94,7 +97,7 @@ final class AlertRuleEvaluator {
         intervalMillis = rule.intervalMs();
         if (condition == null) {
             condition = rule.trigger().type().readsRecords()
-                    ? new RecordAlertCondition(rule.trigger(), sinceMillis, storedGroups)
+                    ? new LogCountAlertCondition(rule.trigger(), sinceMillis, storedGroups)
                     : others.apply(rule);
             storedGroups = List.of();
         }
@@ -111,7 +114,7 @@ final class AlertRuleEvaluator {
 
     /** The next event of the records that it needs. */
     long offset() {
-        return condition instanceof RecordAlertCondition ? offset : Long.MAX_VALUE;
+        return condition instanceof LogCountAlertCondition ? offset : Long.MAX_VALUE;
     }
 
     void skipTo(long firstOffset) {
@@ -121,8 +124,8 @@ final class AlertRuleEvaluator {
         }
     }
 
-    void add(CommittedRecordReader.Event event, PatternIdResolver patterns, int groupsMax) {
-        if (condition instanceof RecordAlertCondition counts && event.offset() >= offset) {
+    void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
+        if (condition instanceof LogCountAlertCondition counts && event.offset() >= offset) {
             counts.add(event, patterns, groupsMax);
             offset = event.offset() + 1;
         }
@@ -132,7 +135,7 @@ final class AlertRuleEvaluator {
     void evaluate(long untilMillis, long awakeMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
-        if (condition instanceof RecordAlertCondition counts) {
+        if (condition instanceof LogCountAlertCondition counts) {
             counts.limitTo(now);
         }
         AlertRuleState.Status before = status;
@@ -182,8 +185,8 @@ final class AlertRuleEvaluator {
 
     /** A report is on disk before a channel gets it. The queues are in the same log, so what follows them needs no wait. */
     private void write(@Nullable AlertTransitionBatch outbox) {
-        List<RecordAlertCondition.Group> groups =
-                condition instanceof RecordAlertCondition counts ? counts.groups() : storedGroups;
+        List<LogCountAlertCondition.Group> groups =
+                condition instanceof LogCountAlertCondition counts ? counts.groups() : storedGroups;
         AlertRuleState state = new AlertRuleState(origin, sinceMillis, offset, groups, status, outbox);
         storedAt = (outbox == null ? table : table.durable()).put("state", origin.id(), state);
         storedMillis = store.nowMillis();

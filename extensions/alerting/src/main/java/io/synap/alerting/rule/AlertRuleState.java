@@ -1,12 +1,12 @@
 package io.synap.alerting.rule;
 
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertStateTracker;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param outbox what may not have reached the queues yet
  */
 record AlertRuleState(
-        AlertOrigin origin,
+        AlertNotificationPolicy origin,
         long sinceMs,
         long offset,
-        List<RecordAlertCondition.Group> groups,
+        List<LogCountAlertCondition.Group> groups,
         Status status,
         @Nullable AlertTransitionBatch outbox) {
 
@@ -53,7 +53,7 @@ record AlertRuleState(
 
     /** Its keys are the ids of the rules. It exists from the first rule on. */
     static CompactedTable table(LogProjectStore store, String project) {
-        return new ProjectRooms(store.client(), project).table("alerts");
+        return new LogProjectRooms(store.client(), project).table("alerts");
     }
 
     /** None if the project has never had a rule. */

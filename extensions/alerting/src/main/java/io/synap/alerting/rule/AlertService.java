@@ -5,9 +5,9 @@ import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ServerMetricSource;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
 import java.util.HashMap;
@@ -40,8 +40,8 @@ public final class AlertService implements ExtensionService {
 
     private final AlertCounters counters;
     private final LogProjectStore store;
-    private final LogIndex index;
-    private final ServerMetricSource figures;
+    private final LogSearchIndex index;
+    private final ServerMetricSource serverMetrics;
     private final NotificationDispatcher channels;
     private final Map<String, ProjectAlertEvaluator> projects = new ConcurrentHashMap<>();
 
@@ -56,11 +56,11 @@ public final class AlertService implements ExtensionService {
             LogProjectStore store,
             AlertCounters counters,
             NotificationSettings settings,
-            LogIndex index,
-            OutboundTransport outboundTransport,
-            ServerMetricSource figures) {
+            LogSearchIndex index,
+            HttpAndMailTransport outboundTransport,
+            ServerMetricSource serverMetrics) {
         this.counters = counters;
-        this.figures = figures;
+        this.serverMetrics = serverMetrics;
         this.index = index;
         this.store = store;
         this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport);
@@ -72,7 +72,7 @@ public final class AlertService implements ExtensionService {
     }
 
     private List<String> rulesOfChannel(String project, String channel) {
-        return store.catalogue().list(AlertRule.KIND, project).stream()
+        return store.metadata().list(AlertRule.KIND, project).stream()
                 .filter(rule -> rule.origin().channels().contains(channel))
                 .map(AlertRule::id)
                 .toList();
@@ -86,7 +86,7 @@ public final class AlertService implements ExtensionService {
         channels.start();
         // A project without rules can have the alerts of a deleted one.
         Stream.concat(
-                        store.catalogue().list(AlertRule.KIND).stream()
+                        store.metadata().list(AlertRule.KIND).stream()
                                 .map(rule -> rule.origin().project()),
                         channels.projects().stream())
                 .distinct()
@@ -180,7 +180,7 @@ public final class AlertService implements ExtensionService {
     AlertCondition condition(AlertRule rule) {
         String project = rule.origin().project();
         if (rule.trigger().type() == AlertRuleType.PERFORMANCE) {
-            return new PerformanceAlertCondition(figures, rule.trigger());
+            return new PerformanceAlertCondition(serverMetrics, rule.trigger());
         }
         if (rule.trigger().type() == AlertRuleType.REQUESTS) {
             return new RequestAlertCondition(store, project, rule.trigger());

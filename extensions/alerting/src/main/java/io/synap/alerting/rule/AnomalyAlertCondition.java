@@ -14,7 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Unseen patterns, changes of frequency and silences, with one group for each kind and pattern. Immutable. */
-record AnomalyAlertCondition(LogProjectStore store, String project, AlertTrigger trigger) implements AlertCondition {
+record AnomalyAlertCondition(LogProjectStore store, String project, AlertConditionSpec trigger)
+        implements AlertCondition {
     /** The search ends at the present, where lines that are not processed look like a silence. */
     private static final long BEHIND_MILLIS_MAX = 10_000;
 
@@ -33,7 +34,7 @@ record AnomalyAlertCondition(LogProjectStore store, String project, AlertTrigger
                 RecentAnomalyDetector.recent(store, project, window, AnomalySensitivity.of(trigger.sensitivity()))) {
             SortedMap<String, String> labels =
                     new TreeMap<>(Map.of("kind", anomaly.kind().text()));
-            Optional.ofNullable(anomaly.patternId()).ifPresent(id -> labels.put(AlertTrigger.PATTERN_ID, id));
+            Optional.ofNullable(anomaly.patternId()).ifPresent(id -> labels.put(AlertConditionSpec.PATTERN_ID, id));
             boolean isLack = anomaly.observed() < anomaly.expected();
             if (LogEntryLevel.of(anomaly.level()).compareTo(trigger.leastLevel()) >= 0
                     && (!isLack || moment.trustsLack(labels, anomaly.fromMs() - MINUTE_MILLIS))) {

@@ -1,14 +1,14 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertMatch;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.query.logql.LabeledLogLine;
-import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlLineSource;
+import io.synap.logs.query.logql.LogQlMetricResult;
 import io.synap.logs.query.logql.LogQlQuery;
-import io.synap.logs.query.logql.MetricQueryResult;
-import io.synap.logs.query.logql.MetricSeries;
+import io.synap.logs.query.logql.LogQlSeries;
 import io.synap.logs.query.logql.QueryTimeSteps;
-import io.synap.logs.query.loki.IndexedLineSource;
+import io.synap.logs.query.loki.IndexedLogQlSource;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -36,9 +36,9 @@ final class LogQlAlertCondition implements AlertCondition {
     private static final Pattern QUOTED = Pattern.compile("\"(?:\\\\.|[^\"\\\\])*+\"|`[^`]*`");
 
     private final LogProjectStore store;
-    private final LogIndex index;
+    private final LogSearchIndex index;
     private final String project;
-    private final AlertTrigger trigger;
+    private final AlertConditionSpec trigger;
 
     /** Whether too few lines can make it hold. */
     private final boolean watchesLack;
@@ -48,7 +48,7 @@ final class LogQlAlertCondition implements AlertCondition {
     private boolean hasTimedOut;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    LogQlAlertCondition(LogProjectStore store, LogIndex index, String project, AlertTrigger trigger) {
+    LogQlAlertCondition(LogProjectStore store, LogSearchIndex index, String project, AlertConditionSpec trigger) {
         this.store = store;
         this.index = index;
         this.project = project;
@@ -65,7 +65,7 @@ final class LogQlAlertCondition implements AlertCondition {
         return LogQlQuery.parse(trigger.query());
     }
 
-    private boolean probe(LogLineSource.Scan scan, LogLineSource.Order order, Predicate<LabeledLogLine> reader) {
+    private boolean probe(LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
         shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS));
         reachMillis = Math.max(reachMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS));
         return true;
@@ -77,16 +77,16 @@ final class LogQlAlertCondition implements AlertCondition {
             return Optional.empty();
         }
         long end = moment.millis() - trigger.delayMs();
-        IndexedLineSource lines = new IndexedLineSource(store, index, project, TIME_MAX);
+        IndexedLogQlSource lines = new IndexedLogQlSource(store, index, project, TIME_MAX);
         long start = System.nanoTime();
-        MetricQueryResult result = query().metrics(
+        LogQlMetricResult result = query().metrics(
                         lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
         hasTimedOut = System.nanoTime() - start > TIME_MAX.toNanos();
         if (result.isPartial()) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", lines.warnings()));
         }
         List<AlertMatch> findings = new ArrayList<>();
-        for (MetricSeries series : result.series()) {
+        for (LogQlSeries series : result.series()) {
             SortedMap<String, String> labels = AlertMatch.bounded(series.labels());
             if (!watchesLack || moment.trustsLack(labels, end - reachMillis)) {
                 IntStream.range(0, result.steps().count())

@@ -1,7 +1,7 @@
 package io.synap.alerting.rule;
 
 import io.synap.logs.mining.pattern.StoredPatternReader;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -18,12 +18,12 @@ final class PatternIdResolver {
     /** After this time it learns of the merges of users. */
     private static final long AGE_MILLIS_MAX = 60_000;
 
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final Map<String, String> present = new HashMap<>();
     private @Nullable UnaryOperator<String> known;
     private long clearedMillis;
 
-    PatternIdResolver(ProjectRooms rooms) {
+    PatternIdResolver(LogProjectRooms rooms) {
         this.rooms = rooms;
     }
 

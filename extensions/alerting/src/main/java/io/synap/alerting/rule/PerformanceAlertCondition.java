@@ -18,12 +18,12 @@ final class PerformanceAlertCondition implements AlertCondition {
     private static final Pattern CUSTOM = Pattern.compile("custom\\.[a-z][a-z0-9_]{0,63}");
 
     private final ServerMetricSource server;
-    private final AlertTrigger trigger;
+    private final AlertConditionSpec trigger;
     /** Whether the thresholds are those of the server's settings. */
     private final boolean usesSettings;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    PerformanceAlertCondition(ServerMetricSource server, AlertTrigger trigger) {
+    PerformanceAlertCondition(ServerMetricSource server, AlertConditionSpec trigger) {
         this.server = server;
         this.trigger = trigger;
         boolean isAll = trigger.metric().equals(ALL);

@@ -5,9 +5,9 @@ import io.synap.alerting.notification.AlertSilence;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.client.room.From;
 import io.synap.extension.text.TextTruncation;
-import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.FilteredLogScan;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ final class ProjectAlertEvaluator {
     private final LogProjectStore store;
     private final NotificationDispatcher channels;
     private final Function<AlertRule, AlertCondition> conditions;
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final AtomicLong dueMillis = new AtomicLong();
     private final Map<String, AlertRuleEvaluator> runs = new ConcurrentHashMap<>();
     private volatile boolean loaded;
@@ -67,7 +67,7 @@ final class ProjectAlertEvaluator {
         this.store = store;
         this.channels = channels;
         this.conditions = conditions;
-        rooms = new ProjectRooms(store.client(), project);
+        rooms = new LogProjectRooms(store.client(), project);
         patterns = new PatternIdResolver(rooms);
     }
 
@@ -98,7 +98,7 @@ final class ProjectAlertEvaluator {
         long now = store.nowMillis();
         dueMillis.set(now + TURN_EVERY_MILLIS);
         try {
-            if (!closed && store.catalogue().isPresent(rooms.project())) {
+            if (!closed && store.metadata().isPresent(rooms.project())) {
                 awakeMillis = loaded && Math.abs(now - turnMillis) < PAUSE_MILLIS ? awakeMillis : now;
                 turnMillis = now;
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
@@ -128,7 +128,7 @@ final class ProjectAlertEvaluator {
     private long evaluate(long now, int allGroupsMax) {
         Map<String, AlertRule> rules = follow();
         int groupsMax = AlertService.groupsOfRule(allGroupsMax, rules.size());
-        CommittedRecordReader feed = new CommittedRecordReader(store, rooms);
+        AlertLogReader feed = new AlertLogReader(store, rooms);
         awakeMillis = feed.isRefusing() ? now : awakeMillis;
         runs.values().forEach(run -> run.skipTo(feed.firstOffset()));
         long offset = runs.values().stream()
@@ -139,10 +139,10 @@ final class ProjectAlertEvaluator {
                 || feed.read(
                         From.offset(offset),
                         event -> runs.values().forEach(run -> run.add(event, patterns, groupsMax)),
-                        FilteredRecordScan.Progress.within(TURN));
+                        FilteredLogScan.Progress.within(TURN));
 
         List<AlertSilence> silences = AlertSilence.active(store, rooms.project());
-        FilteredRecordScan.Progress time = FilteredRecordScan.Progress.within(TURN);
+        FilteredLogScan.Progress time = FilteredLogScan.Progress.within(TURN);
         runs.values().stream()
                 .filter(run -> run.dueMillis(now) <= now)
                 .sorted(Comparator.comparingLong(run -> run.dueMillis(now)))
@@ -174,7 +174,7 @@ final class ProjectAlertEvaluator {
             loaded = true;
         }
         Map<String, AlertRule> rules = new HashMap<>();
-        for (AlertRule rule : store.catalogue().list(AlertRule.KIND, rooms.project())) {
+        for (AlertRule rule : store.metadata().list(AlertRule.KIND, rooms.project())) {
             rules.put(rule.id(), rule);
             runs.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, counters, channels, rule.origin()));
         }

@@ -37,7 +37,7 @@ final class RequestAlertCondition implements AlertCondition {
 
     private final LogProjectStore store;
     private final String project;
-    private final AlertTrigger trigger;
+    private final AlertConditionSpec trigger;
     private final Predicate<EndpointKey> filter;
 
     /** 0 before the first evaluation. */
@@ -46,7 +46,7 @@ final class RequestAlertCondition implements AlertCondition {
     private @Nullable Outage outage;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    RequestAlertCondition(LogProjectStore store, String project, AlertTrigger trigger) {
+    RequestAlertCondition(LogProjectStore store, String project, AlertConditionSpec trigger) {
         this.store = store;
         this.project = project;
         this.trigger = trigger;

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class AlertStateTrackerTest {
     @Test
     void onlyTheLatestResolvedAlertsAreKeptForTheirCooldown() {
-        AlertOrigin origin = new AlertOrigin("p", "r", "r", "info", new TreeMap<>(), List.of(), 0, 1000);
+        AlertNotificationPolicy origin =
+                new AlertNotificationPolicy("p", "r", "r", "info", new TreeMap<>(), List.of(), 0, 1000);
         List<AlertStateTracker.Alert> alerts = List.of();
         for (int i = 1; i <= 10; i++) {
             AlertMatch finding = new AlertMatch(new TreeMap<>(Map.of("host", "h" + i)), 1, "", "");

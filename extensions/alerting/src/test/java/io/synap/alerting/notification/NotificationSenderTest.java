@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.room.NewEvent;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookSignature;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** The guard of webhooks, with a resolver and a client that open no socket. */
 class NotificationSenderTest {
-    private static final class FakeOutside implements OutboundTransport {
+    private static final class FakeOutside implements HttpAndMailTransport {
         final List<String> connected = new ArrayList<>();
         List<String> addresses = List.of();
 

@@ -1,8 +1,9 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.SEARCH;
-import static io.synap.logs.descriptor.LogFields.ERROR;
+import static io.synap.extension.command.ExtensionCommandFields.SEARCH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ERROR;
+import static io.synap.protocol.command.CommandRoute.get;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -12,11 +13,10 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.get;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.extension.command.ExtensionFields;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
@@ -85,7 +85,7 @@ public final class RequestMetricDescriptors {
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
             type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
-            type("MetricPage", LogFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
+            type("MetricPage", LogCommandFields.PAGE_POSITION, PARTIAL, optional(METRIC_START_DATE, METRIC_END_DATE));
     private static final FieldSchema METRIC_RANGE_TYPE = type(
             "MetricRange",
             METRIC_START_DATE,
@@ -93,9 +93,10 @@ public final class RequestMetricDescriptors {
             PARTIAL,
             integer("windowSize", "The length of a window in seconds."),
             string("level", "The coarsest windows that were read: minute, hour or day."));
-    private static final FieldSchema METRIC_WINDOW_TYPE =
-            type("MetricWindow", ExtensionFields.PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
-    private static final FieldSchema WINDOW_STATUS_TYPE = type("WindowStatus", ExtensionFields.PROJECT, PROGRESS);
+    private static final FieldSchema METRIC_WINDOW_TYPE = type(
+            "MetricWindow", ExtensionCommandFields.PROJECT, RequestRecordDescriptors.SERVICE, METHOD, METRIC_SUMS_TYPE);
+    private static final FieldSchema WINDOW_STATUS_TYPE =
+            type("WindowStatus", ExtensionCommandFields.PROJECT, PROGRESS);
     private static final FieldSchema ENDPOINT_FILTERS = filters(RequestRecordDescriptors.SERVICE, METHOD, ENDPOINT);
     private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
             filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
@@ -103,19 +104,19 @@ public final class RequestMetricDescriptors {
             filters(FIGURES));
     private static final FieldSchema METRIC_LIST_OPTIONS = optional(
             SEARCH,
-            ExtensionFields.ORDER_BY,
-            ExtensionFields.ORDER,
-            ExtensionFields.LIMIT.about("The most items of a page."),
-            ExtensionFields.OFFSET,
-            ExtensionFields.CURSOR,
-            ExtensionCommands.FILTER_OPERATORS);
+            ExtensionCommandFields.ORDER_BY,
+            ExtensionCommandFields.ORDER,
+            ExtensionCommandFields.LIMIT.about("The most items of a page."),
+            ExtensionCommandFields.OFFSET,
+            ExtensionCommandFields.CURSOR,
+            ExtensionDescriptorFactory.FILTER_OPERATORS);
     private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The figures of each endpoint.");
     private static final Field METRIC_METADATA = field("metadata", METRIC_PAGE_TYPE, "The position of this page.");
     public static final FieldSchema WINDOW_QUERY = FieldSchema.of(
                     optional(METRIC_PROJECT), ENDPOINT_FILTERS, optional(SEARCH))
             .withFilters();
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
 
     public static final CommandSpec LIST_METRICS = ALL.read(
                     "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
@@ -124,7 +125,11 @@ public final class RequestMetricDescriptors {
             .at(get("/api/v1/monitor/metrics"));
     public static final CommandSpec GET_AGGREGATE = ALL.read(
                     "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
-            .takes(optional(RANGE, WINDOW_SIZE), ENDPOINT_FILTERS, optional(SEARCH), ExtensionCommands.FILTER_OPERATORS)
+            .takes(
+                    optional(RANGE, WINDOW_SIZE),
+                    ENDPOINT_FILTERS,
+                    optional(SEARCH),
+                    ExtensionDescriptorFactory.FILTER_OPERATORS)
             .answers(
                     array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
                     field("total", METRIC_SUMS_TYPE, "The whole range."),
@@ -144,7 +149,7 @@ public final class RequestMetricDescriptors {
     public static final CommandSpec LIST_STATUS = ALL.read(
                     "monitor.list_status", "Lists how many records of each project are in its windows.")
             .takes(optional(METRIC_PROJECT), filters(PROGRESS), METRIC_LIST_OPTIONS)
-            .answers(LogFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
+            .answers(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
     public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.");
 

@@ -1,9 +1,9 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionCommands.inBothScopes;
-import static io.synap.extension.command.ExtensionCommands.shipperRoute;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.extension.command.ExtensionDescriptorFactory.inBothScopes;
+import static io.synap.extension.command.ExtensionDescriptorFactory.shipperRoute;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -12,14 +12,14 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.extension.command.ExtensionFields;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of request records. Immutable. */
 public final class RequestRecordDescriptors {
@@ -70,16 +70,17 @@ public final class RequestRecordDescriptors {
             string("ip", "The address of the client.").orNull(),
             GEO);
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec PUSH = SCOPED.write("monitor.push", "Adds records of HTTP requests to a project.")
             .unnamed()
             .answers(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
-                    LogFields.ERRORS)
-            .at(Route.post(ExtensionCommands.PROJECT_PATH + "/requests").body(Route.Body.BYTES));
+                    LogCommandFields.ERRORS)
+            .at(CommandRoute.post(ExtensionDescriptorFactory.PROJECT_PATH + "/requests")
+                    .body(CommandRoute.Body.BYTES));
     public static final CommandSpec OTLP = inBothScopes(
             ALL.write("monitor.otlp", "Adds the spans of HTTP servers to a project, with OTLP/HTTP.")
                     .unnamed()
@@ -92,7 +93,7 @@ public final class RequestRecordDescriptors {
                     optional(PROJECT),
                     filters(FROM, TO),
                     optional(
-                            LogFields.COUNT,
+                            LogCommandFields.COUNT,
                             any("time_ms", "Only records with this value."),
                             any("method", "Only records with this value."),
                             any("endpoint", "Only records with this value."),
@@ -114,15 +115,15 @@ public final class RequestRecordDescriptors {
                             any("country", "Only records with this value."),
                             any("city", "Only records with this value."),
                             any("geo_source", "Only records with this value."),
-                            ExtensionFields.SEARCH.about("Only records that contain all these words."),
+                            ExtensionCommandFields.SEARCH.about("Only records that contain all these words."),
                             string("order_by", "Only received_ms."),
-                            ExtensionFields.ORDER,
+                            ExtensionCommandFields.ORDER,
                             LIMIT,
-                            ExtensionFields.OFFSET.about("The number of records to skip."),
-                            ExtensionFields.CURSOR),
-                    ExtensionCommands.FILTER_OPERATORS)
-            .answers(LogFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
-            .at(Route.get("/api/v1/monitor/requests"));
+                            ExtensionCommandFields.OFFSET.about("The number of records to skip."),
+                            ExtensionCommandFields.CURSOR),
+                    ExtensionDescriptorFactory.FILTER_OPERATORS)
+            .answers(LogCommandFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
+            .at(CommandRoute.get("/api/v1/monitor/requests"));
 
     private RequestRecordDescriptors() {}
 }

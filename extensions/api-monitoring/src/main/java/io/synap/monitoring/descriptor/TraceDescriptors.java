@@ -1,6 +1,7 @@
 package io.synap.monitoring.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.protocol.command.CommandRoute.get;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -9,9 +10,8 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.get;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
@@ -72,7 +72,7 @@ public final class TraceDescriptors {
                     string("type", "Of a job."),
                     string("source", "Of a log record.")));
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
 
     public static final CommandSpec GET = ALL.read(
                     "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")

@@ -35,13 +35,13 @@ final class OtlpSpanDecoder {
                             "net.sock.peer.addr",
                             "net.peer.ip"));
 
-    private final RequestIngestBatch shipment;
-    private final GeoLocator geography;
+    private final RequestIngestBatch batch;
+    private final GeoLocator geoLocator;
     private final long nowMillis;
 
-    OtlpSpanDecoder(RequestIngestBatch shipment, GeoLocator geography, long nowMillis) {
-        this.shipment = shipment;
-        this.geography = geography;
+    OtlpSpanDecoder(RequestIngestBatch batch, GeoLocator geoLocator, long nowMillis) {
+        this.batch = batch;
+        this.geoLocator = geoLocator;
         this.nowMillis = nowMillis;
     }
 
@@ -52,7 +52,7 @@ final class OtlpSpanDecoder {
             for (ProtobufFieldReader scopes = spans.again(); scopes.find(2, "scopeSpans"); ) {
                 for (ProtobufFieldReader scope = scopes.message(); scope.find(2, "spans"); ) {
                     ProtobufFieldReader present = scope;
-                    shipment.read(() -> add(present.message(), resource));
+                    batch.read(() -> add(present.message(), resource));
                 }
             }
         }
@@ -95,7 +95,7 @@ final class OtlpSpanDecoder {
             sent.timeMillis = (double) Math.floorDiv(startNanos, 1_000_000);
             sent.durationMillis = (endNanos - startNanos) / NANOS_PER_MILLI;
             complete(sent, own, hasFailed);
-            shipment.add(sent.toRecord(nowMillis, geography), null);
+            batch.add(sent.toRecord(nowMillis, geoLocator), null);
         }
     }
 

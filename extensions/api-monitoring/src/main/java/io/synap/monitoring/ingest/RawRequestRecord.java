@@ -38,7 +38,7 @@ final class RawRequestRecord {
     double responseBytes;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    HttpRequestRecord toRecord(long nowMillis, GeoLocator geography) {
+    HttpRequestRecord toRecord(long nowMillis, GeoLocator geoLocator) {
         String method = text("method");
         require(METHOD.matcher(method).matches(), "method must be a word such as GET");
         String target = texts.getOrDefault("path", "");
@@ -76,7 +76,7 @@ final class RawRequestRecord {
                 text("version"),
                 text("stage"),
                 ip,
-                geo.isKnown() ? geo : geography.locate(name -> headers.getOrDefault(name, ""), ip));
+                geo.isKnown() ? geo : geoLocator.locate(name -> headers.getOrDefault(name, ""), ip));
     }
 
     private String text(String name) {

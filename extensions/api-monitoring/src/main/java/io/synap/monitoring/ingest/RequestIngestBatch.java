@@ -8,8 +8,8 @@ import io.synap.logs.ingest.shipper.IngestHeapBudget;
 import io.synap.logs.ingest.shipper.LogIngestBatch;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.request.HttpCapture;
-import io.synap.monitoring.request.RequestBatchEncoder;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
+import io.synap.monitoring.request.RequestRecordEncoder;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -31,7 +31,7 @@ final class RequestIngestBatch {
     private final List<NewEvent<byte[]>> events = new ArrayList<>();
     private final List<HttpCapture.Captured> captures = new ArrayList<>();
     private final List<LogIngestBatch.Reason> reasons = new ArrayList<>();
-    private RequestBatchEncoder batch = new RequestBatchEncoder();
+    private RequestRecordEncoder batch = new RequestRecordEncoder();
     private long accepted;
     private long rejected;
     private long read;
@@ -100,12 +100,16 @@ final class RequestIngestBatch {
         // The command that appends the batches copies them.
         heap.take(2L * batch.bytes());
         events.add(batch.toEvent());
-        batch = new RequestBatchEncoder();
+        batch = new RequestRecordEncoder();
     }
 
     /** Returns when the records are on disk. */
     Receipt commit(
-            LogProjectStore store, RequestCounters counters, String project, String protocol, HttpCapture.Sink sink) {
+            LogProjectStore store,
+            RequestIngestCounters counters,
+            String project,
+            String protocol,
+            HttpCapture.Sink sink) {
         if (batch.count() > 0) {
             endBatch();
         }

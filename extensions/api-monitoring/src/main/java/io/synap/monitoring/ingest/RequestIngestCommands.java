@@ -11,28 +11,28 @@ import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import io.synap.monitoring.geo.GeoLocator;
 import io.synap.monitoring.request.HttpCapture;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 
 /** The commands that ingest request records. They share the heap budget with log ingestion. Thread-safe. */
 public final class RequestIngestCommands {
-    private final RequestCounters counters;
+    private final RequestIngestCounters counters;
     private final LogProjectStore store;
     private final LogLineIngestCommands shippers;
-    private final GeoLocator geography;
+    private final GeoLocator geoLocator;
     private final HttpCapture.Sink captures;
 
     public RequestIngestCommands(
             LogProjectStore store,
-            RequestCounters counters,
+            RequestIngestCounters counters,
             LogLineIngestCommands shippers,
-            GeoLocator geography,
+            GeoLocator geoLocator,
             HttpCapture.Sink captures) {
         this.counters = counters;
         this.store = store;
         this.shippers = shippers;
-        this.geography = geography;
+        this.geoLocator = geoLocator;
         this.captures = captures;
     }
 
@@ -46,7 +46,7 @@ public final class RequestIngestCommands {
         return ExtensionReply.of(receive(
                 request,
                 "http",
-                (body, shipment) -> new RequestRecordJsonDecoder(shipment, geography, store.nowMillis())
+                (body, batch) -> new RequestRecordJsonDecoder(batch, geoLocator, store.nowMillis())
                         .read(IngestTextDecoder.contentType(request), body)));
     }
 
@@ -54,7 +54,7 @@ public final class RequestIngestCommands {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
                 "otlp",
-                (body, shipment) -> new OtlpSpanDecoder(shipment, geography, store.nowMillis())
+                (body, batch) -> new OtlpSpanDecoder(batch, geoLocator, store.nowMillis())
                         .read(OtlpLogsProtocol.export(request, body)));
         String message = receipt.rejected() == 0
                 ? ""
@@ -68,12 +68,12 @@ public final class RequestIngestCommands {
             ExtensionRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> reader)
             throws IOException {
         String project = shippers.project(request);
-        geography.refresh();
+        geoLocator.refresh();
         try (IngestHeapBudget.Reservation heap = shippers.share(request)) {
-            RequestIngestBatch shipment =
+            RequestIngestBatch batch =
                     new RequestIngestBatch(heap, store.settings().redaction());
-            reader.accept(shippers.payload(request, heap).bytes(), shipment);
-            return shipment.commit(store, counters, project, protocol, captures);
+            reader.accept(shippers.payload(request, heap).bytes(), batch);
+            return batch.commit(store, counters, project, protocol, captures);
         }
     }
 }

@@ -27,13 +27,13 @@ final class RequestRecordJsonDecoder {
 
     private static final int HEADER_BYTES = 128;
 
-    private final RequestIngestBatch shipment;
-    private final GeoLocator geography;
+    private final RequestIngestBatch batch;
+    private final GeoLocator geoLocator;
     private final long nowMillis;
 
-    RequestRecordJsonDecoder(RequestIngestBatch shipment, GeoLocator geography, long nowMillis) {
-        this.shipment = shipment;
-        this.geography = geography;
+    RequestRecordJsonDecoder(RequestIngestBatch batch, GeoLocator geoLocator, long nowMillis) {
+        this.batch = batch;
+        this.geoLocator = geoLocator;
         this.nowMillis = nowMillis;
     }
 
@@ -46,7 +46,7 @@ final class RequestRecordJsonDecoder {
             int end =
                     hasLines ? LazyJsonValue.lineEnd(body, at) : readValue(LazyJsonValue.first(body, at, body.length));
             if (hasLines) {
-                shipment.read(() -> add(LazyJsonValue.object(body, start, end)));
+                batch.read(() -> add(LazyJsonValue.object(body, start, end)));
             }
             at = LazyJsonValue.skipBlanks(body, end, body.length);
         }
@@ -64,7 +64,7 @@ final class RequestRecordJsonDecoder {
     private int readValue(LazyJsonValue value) {
         LazyJsonValue records = value.isArray() ? value : value.member("requests");
         for (LazyJsonValue each : records == null ? List.of(value) : records.elements()) {
-            shipment.read(() -> add(each));
+            batch.read(() -> add(each));
         }
         return value.end();
     }
@@ -102,7 +102,7 @@ final class RequestRecordJsonDecoder {
                 default -> {}
             }
         }
-        shipment.add(sent.toRecord(nowMillis, geography), capture);
+        batch.add(sent.toRecord(nowMillis, geoLocator), capture);
     }
 
     private static GeoLocation geo(LazyJsonValue geo) {
@@ -117,10 +117,10 @@ final class RequestRecordJsonDecoder {
 
     private HttpCapture capture(LazyJsonValue capture) {
         // A character takes up to two bytes.
-        shipment.take(CAPTURE_BYTES + 2L * capture.length());
+        batch.take(CAPTURE_BYTES + 2L * capture.length());
         Map<String, String> headers = headers(capture.member("headers"));
         Map<String, String> responseHeaders = headers(capture.member("response_headers"));
-        shipment.take((long) HEADER_BYTES * (headers.size() + responseHeaders.size()));
+        batch.take((long) HEADER_BYTES * (headers.size() + responseHeaders.size()));
         String query = text(capture, "query");
         return new HttpCapture(
                 query.startsWith("?") ? query.substring(1) : query,

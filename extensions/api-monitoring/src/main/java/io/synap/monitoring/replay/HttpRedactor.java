@@ -76,7 +76,7 @@ final class HttpRedactor {
         return new HttpRedactor(redaction, bytesMax);
     }
 
-    static HttpRedactor of(LogProjectStore store, ReplaySettings settings) {
+    static HttpRedactor of(LogProjectStore store, HttpReplaySettings settings) {
         return new HttpRedactor(
                 new RedactionSettings(
                         settings.personal(), store.settings().redaction().patterns()),

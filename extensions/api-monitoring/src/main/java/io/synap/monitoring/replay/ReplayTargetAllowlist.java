@@ -26,7 +26,7 @@ final class ReplayTargetAllowlist {
     private final AllowedHosts hosts;
     private final List<PathGlob> blocked;
 
-    ReplayTargetAllowlist(ReplaySettings settings) {
+    ReplayTargetAllowlist(HttpReplaySettings settings) {
         hosts = new AllowedHosts("replay.allowed_hosts", settings.allowedHosts(), ErrorCode.REPLAY_REFUSED);
         blocked = settings.blockedPaths().stream()
                 .map(pattern -> new PathGlob(normal(PercentEncoding.decode(pattern))))

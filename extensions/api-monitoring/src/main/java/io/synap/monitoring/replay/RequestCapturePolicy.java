@@ -1,20 +1,20 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.monitoring.descriptor.ReplayDescriptors.DURATION_MS_MIN;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.IGNORE;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.METHOD;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.REPLAY_PATH;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.RULES;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.SAMPLE;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.STATUS;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.DURATION_MS_MIN;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.IGNORE;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.METHOD;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.REPLAY_PATH;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.RULES;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.SAMPLE;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.STATUS;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.TARGET;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
  * @param ignore paths in JSON that no comparison looks at
  */
 record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore) {
-    static final MetadataStore.Kind<RequestCapturePolicy> KIND =
-            new MetadataStore.Kind<>("replay", RequestCapturePolicy.class);
+    static final ProjectMetadataStore.Kind<RequestCapturePolicy> KIND =
+            new ProjectMetadataStore.Kind<>("replay", RequestCapturePolicy.class);
     static final RequestCapturePolicy DEFAULT = new RequestCapturePolicy(List.of(), "", List.of());
 
     private static final int ITEMS_MAX = 50;
@@ -53,7 +53,7 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
     }
 
     static RequestCapturePolicy of(LogProjectStore store, String project) {
-        return store.catalogue().find(KIND, project, "").orElse(DEFAULT);
+        return store.metadata().find(KIND, project, "").orElse(DEFAULT);
     }
 
     /** @param chance a random number from 0 to below 1 */

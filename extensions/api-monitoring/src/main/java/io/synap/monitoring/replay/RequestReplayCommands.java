@@ -1,18 +1,18 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.monitoring.descriptor.ReplayDescriptors.ID;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.ORDER_BY;
-import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.ID;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.ORDER_BY;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.TARGET;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.monitoring.descriptor.ReplayDescriptors;
+import io.synap.monitoring.descriptor.HttpReplayDescriptors;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -23,18 +23,18 @@ import java.util.function.Predicate;
 
 /** Lists, shows, deletes and replays snapshots, and sets which a project keeps. Thread-safe. */
 public final class RequestReplayCommands {
-    private final ReplayCounters counters;
-    private final ReplaySettings settings;
+    private final HttpReplayCounters counters;
+    private final HttpReplaySettings settings;
     private final LogProjectStore store;
-    private final RequestSnapshotStore snapshots;
+    private final HttpCaptureStore snapshots;
     private final RequestReplayer replayer;
 
     public RequestReplayCommands(
             LogProjectStore store,
-            ReplaySettings settings,
-            ReplayCounters counters,
-            RequestSnapshotStore snapshots,
-            OutboundTransport outboundTransport) {
+            HttpReplaySettings settings,
+            HttpReplayCounters counters,
+            HttpCaptureStore snapshots,
+            HttpAndMailTransport outboundTransport) {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
@@ -43,19 +43,19 @@ public final class RequestReplayCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(ReplayDescriptors.LIST, this::list);
+        handlers.add(HttpReplayDescriptors.LIST, this::list);
         handlers.add(
-                ReplayDescriptors.GET,
+                HttpReplayDescriptors.GET,
                 request -> ExtensionReply.of(
                         snapshots.get(id(request, Permission.READ)).json()));
-        handlers.add(ReplayDescriptors.DELETE, this::delete);
-        handlers.add(ReplayDescriptors.SEND, this::send);
-        handlers.add(ReplayDescriptors.GET_SETTINGS, request -> settings(request.project()));
-        handlers.add(ReplayDescriptors.CONFIGURE_COMMAND, this::configure);
+        handlers.add(HttpReplayDescriptors.DELETE, this::delete);
+        handlers.add(HttpReplayDescriptors.SEND, this::send);
+        handlers.add(HttpReplayDescriptors.GET_SETTINGS, request -> settings(request.project()));
+        handlers.add(HttpReplayDescriptors.CONFIGURE_COMMAND, this::configure);
     }
 
     private static String id(ExtensionRequest request, Permission right) {
-        request.caller().require(right, RequestSnapshotStore.projectOf(request.text(ID)));
+        request.caller().require(right, HttpCaptureStore.projectOf(request.text(ID)));
         return request.text(ID);
     }
 
@@ -65,13 +65,13 @@ public final class RequestReplayCommands {
             throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
         }
         // The filters come first, so that the rows of the page do not keep their bodies on the heap.
-        Predicate<RequestSnapshot> filter = RequestSnapshot.FIELDS.filter(request.arguments());
+        Predicate<StoredHttpCapture> filter = StoredHttpCapture.FIELDS.filter(request.arguments());
         ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
         try (ListHeap heap = new ListHeap(request)) {
-            return RequestSnapshot.FIELDS.answer(
+            return StoredHttpCapture.FIELDS.answer(
                     request.with(paging),
                     projects.stream().flatMap(snapshots::all).filter(filter).map(heap::keep),
-                    RequestSnapshot::summary);
+                    StoredHttpCapture::summary);
         }
     }
 
@@ -88,7 +88,7 @@ public final class RequestReplayCommands {
             summariesLeft = ListQuerySchema.offset(request) + ListQuerySchema.limit(request);
         }
 
-        RequestSnapshot keep(RequestSnapshot row) {
+        StoredHttpCapture keep(StoredHttpCapture row) {
             long bytes = ID_BYTES + (summariesLeft-- > 0 ? row.heapBytes() : 0);
             if (!heap.take(bytes)) {
                 throw new SynapException(
@@ -108,14 +108,14 @@ public final class RequestReplayCommands {
     private ExtensionReply delete(ExtensionRequest request) {
         String id = id(request, Permission.CONFIGURE);
         snapshots.remove(id);
-        request.caller().audit("replay.deleted", Map.of("project", RequestSnapshotStore.projectOf(id), "snapshot", id));
+        request.caller().audit("replay.deleted", Map.of("project", HttpCaptureStore.projectOf(id), "snapshot", id));
         return ExtensionReply.deleted(id);
     }
 
     private ExtensionReply send(ExtensionRequest request) {
         Map<String, String> facts = new HashMap<>();
         try {
-            String project = RequestSnapshotStore.projectOf(request.text(ID));
+            String project = HttpCaptureStore.projectOf(request.text(ID));
             facts.put("project", project);
             facts.put("snapshot", request.text(ID));
             request.caller().requireReplay(project);
@@ -146,10 +146,10 @@ public final class RequestReplayCommands {
                 var _ = new ReplayTargetAllowlist(settings).base(request.text(TARGET));
             }
         }
-        store.catalogue().addToProject(project, () -> {
+        store.metadata().addToProject(project, () -> {
             RequestCapturePolicy policy =
                     RequestCapturePolicy.of(store, project).changed(request);
-            store.catalogue().put(RequestCapturePolicy.KIND, project, "", policy);
+            store.metadata().put(RequestCapturePolicy.KIND, project, "", policy);
         });
         return settings(project);
     }

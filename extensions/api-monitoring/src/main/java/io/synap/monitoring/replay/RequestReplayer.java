@@ -1,10 +1,10 @@
 package io.synap.monitoring.replay;
 
-import static io.synap.monitoring.descriptor.ReplayDescriptors.TARGET;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.TARGET;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.error.ErrorCode;
@@ -25,13 +25,13 @@ import java.util.stream.Stream;
 
 /** Replays snapshots, each at most once for a call, and compares the responses. Thread-safe. */
 final class RequestReplayer {
-    private final OutboundTransport outboundTransport;
-    private final ReplaySettings settings;
+    private final HttpAndMailTransport outboundTransport;
+    private final HttpReplaySettings settings;
     private final ReplayTargetAllowlist targets;
     private final Semaphore places;
 
     /** Collects the start of a response on an event loop. */
-    private static final class Response implements OutboundTransport.Receiver {
+    private static final class Response implements HttpAndMailTransport.Receiver {
         private final CompletableFuture<Object> end = new CompletableFuture<>();
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
         private final int bytesMax;
@@ -60,7 +60,7 @@ final class RequestReplayer {
         }
     }
 
-    RequestReplayer(ReplaySettings settings, OutboundTransport outboundTransport) {
+    RequestReplayer(HttpReplaySettings settings, HttpAndMailTransport outboundTransport) {
         this.outboundTransport = outboundTransport;
         this.settings = settings;
         this.targets = new ReplayTargetAllowlist(settings);
@@ -72,7 +72,7 @@ final class RequestReplayer {
      * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED and TOO_MANY_REQUESTS if nothing was sent; REPLAY_FAILED
      */
     ObjectNode replay(
-            RequestSnapshot snapshot,
+            StoredHttpCapture snapshot,
             RequestCapturePolicy policy,
             ExtensionRequest request,
             HttpRedactor redactor,
@@ -85,7 +85,7 @@ final class RequestReplayer {
                 .toList();
         URI base = targets.base(target);
         facts.put("target", redactor.field("", base.toString()));
-        ReplayRequest outgoing = new ReplayRequest(snapshot, request);
+        HttpReplayRequest outgoing = new HttpReplayRequest(snapshot, request);
         // A response can repeat the secrets that the caller has put in.
         HttpRedactor ofRequest = redactor.sibling();
         ofRequest.learn(outgoing.headers);
@@ -112,7 +112,7 @@ final class RequestReplayer {
         replayed.addTo(json, "response_");
         json.set("redacted", SnakeCaseJson.tree(redactor.places()));
         json.set("omitted", SnakeCaseJson.tree(outgoing.omitted));
-        RequestSnapshot.Content recorded = snapshot.content();
+        StoredHttpCapture.Content recorded = snapshot.content();
         Pattern placeholder =
                 HttpRedactor.placeholders(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
                         .toList());
@@ -123,7 +123,7 @@ final class RequestReplayer {
     }
 
     /** @param starting runs before the request leaves, because the server can end before its response */
-    private Response send(URI url, ReplayRequest outgoing, int bytesMax, Runnable starting) {
+    private Response send(URI url, HttpReplayRequest outgoing, int bytesMax, Runnable starting) {
         if (!places.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS, "too many replays at once (replay.concurrent_max); retry later");

@@ -10,8 +10,8 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.logs.query.records.LogRecordPager;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.descriptor.RequestRecordDescriptors;
 import java.util.List;
 import java.util.function.Predicate;
@@ -78,9 +78,9 @@ public final class RequestRecordCommands {
         Predicate<Found> filter = FIELDS.filter(request.arguments())
                 .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
         List<String> projects = store.readableProjects(request);
-        return new LogRecordPager(store, request, ProjectRooms.REQUESTS, project -> event -> {
-                    List<HttpRequestRecord> records = RequestBatchEncoder.canOverlap(event, from, to)
-                            ? RequestBatchDecoder.records(event)
+        return new LogRecordPager(store, request, LogProjectRooms.REQUESTS, project -> event -> {
+                    List<HttpRequestRecord> records = RequestRecordEncoder.canOverlap(event, from, to)
+                            ? RequestRecordDecoder.records(event)
                             : List.of();
                     return IntStream.range(0, records.size())
                             .mapToObj(i -> new Found(project, i, records.get(i), filter))

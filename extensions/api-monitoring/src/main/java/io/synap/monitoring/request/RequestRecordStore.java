@@ -8,13 +8,13 @@ import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The room with the records of a project. Each event is a {@link RequestBatchEncoder}. The room exists from the first record on,
+ * The room with the records of a project. Each event is a {@link RequestRecordEncoder}. The room exists from the first record on,
  * and is deleted with its project. Its methods wait for the server. Immutable, thread-safe.
  */
 public final class RequestRecordStore {
@@ -30,7 +30,7 @@ public final class RequestRecordStore {
 
     public RequestRecordStore(LogProjectStore store, String project) {
         this.store = store;
-        this.room = new RoomHandle(store.client(), ProjectRooms.REQUESTS + project);
+        this.room = new RoomHandle(store.client(), LogProjectRooms.REQUESTS + project);
         this.project = project;
     }
 
@@ -38,8 +38,8 @@ public final class RequestRecordStore {
     public static List<String> projects(SynapClient client) {
         return client.rooms(Codec.bytes())
                 .blocking()
-                .list(ProjectRooms.REQUESTS)
-                .map(room -> room.room().substring(ProjectRooms.REQUESTS.length()))
+                .list(LogProjectRooms.REQUESTS)
+                .map(room -> room.room().substring(LogProjectRooms.REQUESTS.length()))
                 .toList();
     }
 
@@ -49,14 +49,14 @@ public final class RequestRecordStore {
 
     /** As {@link #appendBatches}, and returns when they are on disk. */
     public void append(List<HttpRequestRecord> records) {
-        List<RequestBatchEncoder> batches = new ArrayList<>();
+        List<RequestRecordEncoder> batches = new ArrayList<>();
         for (HttpRequestRecord record : records) {
             if (batches.isEmpty() || batches.getLast().isFull()) {
-                batches.add(new RequestBatchEncoder());
+                batches.add(new RequestRecordEncoder());
             }
             batches.getLast().add(record);
         }
-        appendBatches(batches.stream().map(RequestBatchEncoder::toEvent).toList(), true);
+        appendBatches(batches.stream().map(RequestRecordEncoder::toEvent).toList(), true);
     }
 
     /**
@@ -70,9 +70,9 @@ public final class RequestRecordStore {
             return;
         }
         // Under the lock, so that no room is created for a project that is being removed.
-        store.catalogue()
-                .exclusively(() -> room.getOrCreate(
-                        store.requestRetention(store.catalogue().project(project))));
+        store.metadata()
+                .exclusively(() ->
+                        room.getOrCreate(store.requestRetention(store.metadata().project(project))));
         (durable ? room.durable() : room).publishAll(batches);
         var _ = store.client().pubsub().publish(CHANNEL, project);
     }

@@ -9,10 +9,10 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.JobRun;
 import io.synap.jobs.JobService;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.descriptor.TraceDescriptors;
-import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.monitoring.replay.HttpCaptureStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayDeque;
@@ -37,14 +37,14 @@ public final class TraceCommands {
     private static final int WAIT_SECONDS_MAX = 30;
 
     private final LogProjectStore store;
-    private final LogIndex index;
-    private final RequestSnapshotStore snapshots;
+    private final LogSearchIndex index;
+    private final HttpCaptureStore snapshots;
     private final Supplier<JobService> jobs;
     /** Each search has pages of events and its tree on the heap. */
     private final Semaphore searches = new Semaphore(SEARCHES_MAX, true);
 
     public TraceCommands(
-            LogProjectStore store, LogIndex index, RequestSnapshotStore snapshots, Supplier<JobService> jobs) {
+            LogProjectStore store, LogSearchIndex index, HttpCaptureStore snapshots, Supplier<JobService> jobs) {
         this.store = store;
         this.index = index;
         this.snapshots = snapshots;
@@ -57,8 +57,9 @@ public final class TraceCommands {
 
     private ExtensionReply get(ExtensionRequest request) {
         String id = request.text(CORRELATION_ID);
-        if (id.isEmpty() || id.length() > TraceNode.TEXT_CHARS_MAX) {
-            throw ExtensionRequest.invalid("correlation_id must have 1 to " + TraceNode.TEXT_CHARS_MAX + " characters");
+        if (id.isEmpty() || id.length() > TraceTreeNode.TEXT_CHARS_MAX) {
+            throw ExtensionRequest.invalid(
+                    "correlation_id must have 1 to " + TraceTreeNode.TEXT_CHARS_MAX + " characters");
         }
         TraceSearchState chain = new TraceSearchState(request, store.readableProjects(request));
         try {
@@ -97,9 +98,9 @@ public final class TraceCommands {
             search(chain, further);
             ids.addAll(further);
         }
-        chain.nodes(TraceNode.Kind.REQUEST).stream()
+        chain.nodes(TraceTreeNode.Kind.REQUEST).stream()
                 .collect(Collectors.groupingBy(node -> node.json.get("project").asText()))
-                .forEach((project, requests) -> TraceRequestScan.addSnapshots(snapshots, project, requests));
+                .forEach((project, requests) -> TraceRequestSearch.addSnapshots(snapshots, project, requests));
 
         ObjectNode answer = SnakeCaseJson.object().put("correlation_id", id);
         ids.forEach(answer.putArray("ids")::add);
@@ -109,22 +110,22 @@ public final class TraceCommands {
 
     private void search(TraceSearchState chain, Set<String> ids) {
         chain.run(
-                TraceNode.Kind.REQUEST,
-                chain.projects.stream().map(project -> new TraceRequestScan(store, chain, project, ids)));
-        chain.run(TraceNode.Kind.EVENT, ids.stream().map(id -> new TraceEventScan(store.client(), chain, id)));
+                TraceTreeNode.Kind.REQUEST,
+                chain.projects.stream().map(project -> new TraceRequestSearch(store, chain, project, ids)));
+        chain.run(TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), chain, id)));
         ids.forEach(id -> jobs.get().correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
         Deque<TraceSearchState.Scan> queues = new ArrayDeque<>();
-        queues.add(new TraceQueueScan(store.client(), chain, ids, queues));
-        chain.run(TraceNode.Kind.MESSAGE, queues);
-        Map<String, Set<String>> values = TraceLogScan.valuesOf(chain, ids);
+        queues.add(new TraceQueueSearch(store.client(), chain, ids, queues));
+        chain.run(TraceTreeNode.Kind.MESSAGE, queues);
+        Map<String, Set<String>> values = TraceLogSearch.valuesOf(chain, ids);
         chain.run(
-                TraceNode.Kind.LOG,
-                chain.projects.stream().map(project -> new TraceLogScan(index, chain, project, values)));
+                TraceTreeNode.Kind.LOG,
+                chain.projects.stream().map(project -> new TraceLogSearch(index, chain, project, values)));
     }
 
-    private static TraceNode node(JobRun run) {
+    private static TraceTreeNode node(JobRun run) {
         JobRun.State state = run.state();
-        TraceNode node = new TraceNode(TraceNode.Kind.JOB, run.id(), run.id(), run.createdMs(), run.type())
+        TraceTreeNode node = new TraceTreeNode(TraceTreeNode.Kind.JOB, run.id(), run.id(), run.createdMs(), run.type())
                 .status(state.status(), List.of("failed", "dead").contains(state.status()))
                 .text("type", run.type())
                 .text("error", state.error())

@@ -41,8 +41,8 @@ final class TraceSearchState {
 
     private final int limit;
     private final Duration time;
-    private final Map<String, TraceNode> nodes = new LinkedHashMap<>();
-    private final Map<TraceNode.Kind, Integer> counts = new EnumMap<>(TraceNode.Kind.class);
+    private final Map<String, TraceTreeNode> nodes = new LinkedHashMap<>();
+    private final Map<TraceTreeNode.Kind, Integer> counts = new EnumMap<>(TraceTreeNode.Kind.class);
     private long deadlineNanos;
 
     TraceSearchState(ExtensionRequest request, List<String> projects) {
@@ -56,7 +56,7 @@ final class TraceSearchState {
     }
 
     /** Only what the caller may read gets here, so nothing else counts for a limit. Returns whether there is space for more. */
-    boolean add(TraceNode node) {
+    boolean add(TraceTreeNode node) {
         if (node.timeMillis < fromMillis || node.timeMillis >= toMillis || nodes.containsKey(node.key)) {
             return true;
         }
@@ -68,15 +68,15 @@ final class TraceSearchState {
         return true;
     }
 
-    Collection<TraceNode> nodes() {
+    Collection<TraceTreeNode> nodes() {
         return nodes.values();
     }
 
-    List<TraceNode> nodes(TraceNode.Kind kind) {
+    List<TraceTreeNode> nodes(TraceTreeNode.Kind kind) {
         return nodes.values().stream().filter(node -> node.kind == kind).toList();
     }
 
-    void cut(TraceNode.Kind kind, String reason) {
+    void cut(TraceTreeNode.Kind kind, String reason) {
         gaps.add(new Gap(kind.text() + "s", reason));
     }
 
@@ -86,7 +86,7 @@ final class TraceSearchState {
     }
 
     /** Runs scans in turn, so that a large one does not take the time of all. A scan may add further ones. */
-    void run(TraceNode.Kind kind, Deque<Scan> scans) {
+    void run(TraceTreeNode.Kind kind, Deque<Scan> scans) {
         deadlineNanos = System.nanoTime() + time.toNanos();
         while (!scans.isEmpty() && counts.getOrDefault(kind, 0) <= limit && !caller.isGone()) {
             if (left().isZero()) {
@@ -108,7 +108,7 @@ final class TraceSearchState {
         }
     }
 
-    void run(TraceNode.Kind kind, Stream<Scan> scans) {
+    void run(TraceTreeNode.Kind kind, Stream<Scan> scans) {
         run(kind, new ArrayDeque<>(scans.toList()));
     }
 

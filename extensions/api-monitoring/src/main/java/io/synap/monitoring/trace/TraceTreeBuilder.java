@@ -17,22 +17,22 @@ final class TraceTreeBuilder {
     static final int DEPTH_MAX = 24;
 
     private final TraceSearchState chain;
-    private final List<TraceNode> ordered;
-    private final Map<TraceNode, TraceNode> parents = new HashMap<>();
+    private final List<TraceTreeNode> ordered;
+    private final Map<TraceTreeNode, TraceTreeNode> parents = new HashMap<>();
 
     TraceTreeBuilder(TraceSearchState chain) {
         this.chain = chain;
         ordered = chain.nodes().stream()
-                .sorted(Comparator.<TraceNode>comparingLong(node -> node.timeMillis)
+                .sorted(Comparator.<TraceTreeNode>comparingLong(node -> node.timeMillis)
                         .thenComparing(node -> node.kind))
                 .toList();
-        Map<String, List<TraceNode>> named = new HashMap<>();
+        Map<String, List<TraceTreeNode>> named = new HashMap<>();
         ordered.forEach(node -> node.names.forEach(
                 name -> named.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
         // The newest first, so that a cycle is opened at its oldest node.
-        for (TraceNode node : ordered.reversed()) {
-            for (TraceNode.Reference reference : node.parents) {
-                TraceNode parent = closest(named.getOrDefault(reference.name(), List.of()), node);
+        for (TraceTreeNode node : ordered.reversed()) {
+            for (TraceTreeNode.Reference reference : node.parents) {
+                TraceTreeNode parent = closest(named.getOrDefault(reference.name(), List.of()), node);
                 if (parent != null && !isBelow(parent, node)) {
                     parents.put(node, parent);
                     node.json.put("link", reference.link());
@@ -43,9 +43,9 @@ final class TraceTreeBuilder {
     }
 
     /** Of several with one name, the last that has started by the time of the child, or else the first. */
-    private static @Nullable TraceNode closest(List<TraceNode> candidates, TraceNode child) {
-        TraceNode found = null;
-        for (TraceNode each : candidates) {
+    private static @Nullable TraceTreeNode closest(List<TraceTreeNode> candidates, TraceTreeNode child) {
+        TraceTreeNode found = null;
+        for (TraceTreeNode each : candidates) {
             if (!each.equals(child) && (found == null || each.timeMillis <= child.timeMillis)) {
                 found = each;
             }
@@ -53,8 +53,8 @@ final class TraceTreeBuilder {
         return found;
     }
 
-    private boolean isBelow(TraceNode node, TraceNode ancestor) {
-        TraceNode each = node;
+    private boolean isBelow(TraceTreeNode node, TraceTreeNode ancestor) {
+        TraceTreeNode each = node;
         while (each != null && !each.equals(ancestor)) {
             each = parents.get(each);
         }
@@ -65,9 +65,9 @@ final class TraceTreeBuilder {
     ArrayNode roots() {
         ArrayNode roots = SnakeCaseJson.MAPPER.createArrayNode();
         ordered.forEach(node -> node.json.putArray("children"));
-        for (TraceNode node : ordered) {
-            Deque<TraceNode> above = new ArrayDeque<>();
-            for (TraceNode each = parents.get(node); each != null; each = parents.get(each)) {
+        for (TraceTreeNode node : ordered) {
+            Deque<TraceTreeNode> above = new ArrayDeque<>();
+            for (TraceTreeNode each = parents.get(node); each != null; each = parents.get(each)) {
                 above.add(each);
                 if (above.size() == DEPTH_MAX) {
                     above.removeFirst();

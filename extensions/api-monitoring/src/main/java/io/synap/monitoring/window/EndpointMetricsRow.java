@@ -27,7 +27,7 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
     private static final DateTimeFormatter TIME =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
-    static EndpointMetricsRow of(WindowInterval span, RollupWindow.Series series) {
+    static EndpointMetricsRow of(RollupInterval span, RollupWindow.Series series) {
         return new EndpointMetricsRow(span.startMs(), span.endMs(), series.endpoint(), series.figures());
     }
 

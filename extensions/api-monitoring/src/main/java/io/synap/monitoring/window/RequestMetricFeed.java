@@ -29,7 +29,7 @@ public final class RequestMetricFeed {
     }
 
     /** The series of a minute that a round still has to return. It returns them in the order of their ids. */
-    private record Part(String project, WindowInterval span, long afterCommit, String afterId) {}
+    private record Part(String project, RollupInterval span, long afterCommit, String afterId) {}
 
     private final ObjectNode arguments;
     private final Predicate<EndpointKey> filter;
@@ -69,7 +69,7 @@ public final class RequestMetricFeed {
         List<EndpointMetricsRow> rows = new ArrayList<>();
         while (!round.isEmpty() && rows.size() < ROWS_MAX) {
             Part part = round.remove();
-            WindowInterval span = part.span();
+            RollupInterval span = part.span();
             RollupStore rooms = new RollupStore(store, part.project());
             rooms.windows(
                             rooms.snapshot(open -> open.span().equals(span)),

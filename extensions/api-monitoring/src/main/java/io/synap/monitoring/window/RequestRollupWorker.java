@@ -5,7 +5,7 @@ import io.synap.client.live.Live;
 import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.room.RoomInfo;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.monitoring.request.RequestRecordStore;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rolls up the requests of all projects while this server may write. One {@link RollupStep} runs at a time, so the heap does
+ * Rolls up the requests of all projects while this server may write. One {@link RollupTransaction} runs at a time, so the heap does
  * not grow with the number of projects. It has a thread from the first record on. Thread-safe.
  */
 public final class RequestRollupWorker {
@@ -49,7 +49,7 @@ public final class RequestRollupWorker {
     private final RollupCounters counters;
     private final RollupSettings settings;
     private final LogProjectStore store;
-    private final WindowWatermark closing;
+    private final RollupWatermark closing;
     private final ReentrantLock stepping = new ReentrantLock(true);
 
     /** When each project needs its next step. */
@@ -69,7 +69,7 @@ public final class RequestRollupWorker {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
-        this.closing = new WindowWatermark(store.clock());
+        this.closing = new RollupWatermark(store.clock());
     }
 
     /** Closes windows by the present clock, also if that was just set forward. */
@@ -115,7 +115,7 @@ public final class RequestRollupWorker {
 
     /** Tells that a project can have records that are not aggregated. Does not wait. */
     synchronized void wake(String project) {
-        if (!started || !LogProjectStore.isId(project) || due.size() >= MetadataStore.ITEMS_MAX) {
+        if (!started || !LogProjectStore.isId(project) || due.size() >= ProjectMetadataStore.ITEMS_MAX) {
             return;
         }
         due.put(project, 0L);
@@ -155,7 +155,7 @@ public final class RequestRollupWorker {
     }
 
     private void stepAndPlan(String project, Set<String> behind) {
-        RollupStep.Outcome outcome = step(project);
+        RollupTransaction.Outcome outcome = step(project);
         if (outcome.dueMillis() != Long.MAX_VALUE) {
             due.merge(project, outcome.dueMillis(), Math::min);
         }
@@ -182,12 +182,12 @@ public final class RequestRollupWorker {
         }
     }
 
-    private RollupStep.Outcome step(String project) {
+    private RollupTransaction.Outcome step(String project) {
         stepping.lock();
         try {
-            return started && store.catalogue().isPresent(project)
-                    ? new RollupStep(store, settings, counters, project, closing.millis()).run()
-                    : RollupStep.Outcome.NONE;
+            return started && store.metadata().isPresent(project)
+                    ? new RollupTransaction(store, settings, counters, project, closing.millis()).run()
+                    : RollupTransaction.Outcome.NONE;
         } finally {
             stepping.unlock();
         }
@@ -200,7 +200,7 @@ public final class RequestRollupWorker {
     public Processed process() {
         Processed all = new Processed(0, 0, 0, 0);
         for (String project : RequestRecordStore.projects(store.client())) {
-            if (started && store.catalogue().isPresent(project)) {
+            if (started && store.metadata().isPresent(project)) {
                 Processed one = process(project);
                 all = new Processed(
                         all.projects() + 1,
@@ -218,7 +218,7 @@ public final class RequestRollupWorker {
         long end = rooms.input().map(RoomInfo::nextOffset).orElse(0L);
         long records = 0;
         long sealed = 0;
-        RollupStep.Outcome outcome;
+        RollupTransaction.Outcome outcome;
         do {
             outcome = step(project);
             records += outcome.folded();

@@ -20,7 +20,7 @@ record RollupCheckpoint(
      * @param commit the one that has written it
      * @param offset of its event. That commit does not know it, and stores the negative distance to its progress
      */
-    record Open(WindowInterval span, long commit, long offset) {}
+    record Open(RollupInterval span, long commit, long offset) {}
 
     /** With the real offsets of all windows, if it was read at this one. */
     RollupCheckpoint at(long own) {

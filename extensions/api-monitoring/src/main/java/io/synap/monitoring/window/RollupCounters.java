@@ -1,7 +1,7 @@
 package io.synap.monitoring.window;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Counts this process's commits to the request rollups, for the metrics. Thread-safe. */
@@ -13,7 +13,7 @@ public final class RollupCounters implements ExtensionMetrics {
     public final LongAdder errors = new LongAdder();
 
     @Override
-    public void collect(MetricCollector to) {
+    public void collect(MetricScrapeSink to) {
         to.counter(
                 "monitor_window_records_total",
                 "Records of requests that were read for windows, by result.",

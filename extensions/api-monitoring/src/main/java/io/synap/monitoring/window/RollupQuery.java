@@ -3,8 +3,8 @@ package io.synap.monitoring.window;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -48,10 +48,10 @@ public final class RollupQuery {
     static List<String> projects(LogProjectStore store, ObjectNode arguments, Predicate<String> mayRead) {
         if (arguments.hasNonNull("project")) {
             return List.of(
-                    store.catalogue().project(arguments.get("project").asText()).id());
+                    store.metadata().project(arguments.get("project").asText()).id());
         }
         Set<String> withRequests = Set.copyOf(RequestRecordStore.projects(store.client()));
-        return store.catalogue()
+        return store.metadata()
                 .presentProjects()
                 .filter(withRequests::contains)
                 .filter(mayRead)
@@ -64,7 +64,7 @@ public final class RollupQuery {
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
                 .read(From.offset(new RollupStore(store, project).progress().offset())).stream()
-                        .mapToLong(event -> Math.max(0, store.nowMillis() - ProjectRooms.receivedMillis(event)))
+                        .mapToLong(event -> Math.max(0, store.nowMillis() - LogProjectRooms.receivedMillis(event)))
                         .findFirst()
                         .orElse(0);
     }
@@ -110,7 +110,7 @@ public final class RollupQuery {
             long fromMillis,
             long toMillis,
             RollupResolution coarsest,
-            BiFunction<WindowInterval, EndpointKey, G> group,
+            BiFunction<RollupInterval, EndpointKey, G> group,
             UnaryOperator<G> rest) {
         Map<G, RequestAggregate> sums = new LinkedHashMap<>();
         long[] bytes = {0};
@@ -130,7 +130,7 @@ public final class RollupQuery {
             long fromMillis,
             long toMillis,
             RollupResolution coarsest,
-            BiConsumer<WindowInterval, RollupWindow.Series> taker) {
+            BiConsumer<RollupInterval, RollupWindow.Series> taker) {
         for (String project : projects) {
             RollupStore rooms = new RollupStore(store, project);
             cover(rooms, snapshot(rooms, fromMillis, toMillis), coarsest, fromMillis, toMillis)

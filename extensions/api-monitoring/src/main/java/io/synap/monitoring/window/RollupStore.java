@@ -13,8 +13,8 @@ import io.synap.extension.storage.RoomHandle;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -57,12 +57,12 @@ final class RollupStore {
     RollupStore(LogProjectStore store, String project) {
         this.store = store;
         this.project = project;
-        this.openRoom = new CompactedTable(store.client(), ProjectRooms.windows("open", project));
+        this.openRoom = new CompactedTable(store.client(), LogProjectRooms.windows("open", project));
     }
 
     /** By project, the rooms of the open windows that exist. One call serves all. */
     static Map<String, RoomInfo> openRooms(LogProjectStore store, List<String> projects) {
-        String prefix = ProjectRooms.windows("open", "");
+        String prefix = LogProjectRooms.windows("open", "");
         Stream<RoomInfo> found = projects.size() == 1
                 ? new RollupStore(store, projects.getFirst()).openRoom.infoIfExists().stream()
                 : store.client().rooms().blocking().list(prefix);
@@ -73,12 +73,12 @@ final class RollupStore {
     }
 
     private RoomHandle room(RollupResolution level) {
-        return new RoomHandle(store.client(), ProjectRooms.windows(level.text(), project));
+        return new RoomHandle(store.client(), LogProjectRooms.windows(level.text(), project));
     }
 
     /** The room of the records. */
     Optional<RoomInfo> input() {
-        return new RoomHandle(store.client(), ProjectRooms.REQUESTS + project).infoIfExists();
+        return new RoomHandle(store.client(), LogProjectRooms.REQUESTS + project).infoIfExists();
     }
 
     RollupCheckpoint progress() {
@@ -122,7 +122,7 @@ final class RollupStore {
      */
     void commit(RollupCheckpoint before, Collection<RollupWindow> changed, RollupCheckpoint after) {
         if (before.commit() == 0) {
-            store.catalogue().addToProject(project, openRoom::create);
+            store.metadata().addToProject(project, openRoom::create);
         }
         List<NewEvent<byte[]>> events = new ArrayList<>();
         for (RollupWindow each : changed) {
@@ -171,7 +171,7 @@ final class RollupStore {
     private void create(RollupResolution level, RollupSettings settings) {
         RollupSettings.WindowRetention kept = level.kept(settings);
         RoomSettings retention = RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
-        store.catalogue().addToProject(project, () -> room(level).getOrCreate(retention));
+        store.metadata().addToProject(project, () -> room(level).getOrCreate(retention));
     }
 
     /**
@@ -204,7 +204,7 @@ final class RollupStore {
     Stream<RollupWindow> windows(Snapshot snapshot, RollupResolution level, long fromMillis, long toMillis) {
         NavigableMap<Long, RollupWindow> open = new TreeMap<>();
         for (RollupWindow each : snapshot.open()) {
-            WindowInterval span = each.span().in(level);
+            RollupInterval span = each.span().in(level);
             if (each.span().level().compareTo(level) <= 0
                     && span.startMs() >= fromMillis
                     && span.startMs() < toMillis) {
@@ -225,7 +225,7 @@ final class RollupStore {
                         page -> before(level, start(page.getLast())))
                 .flatMap(List::stream)
                 .filter(event -> start(event) >= fromMillis)
-                .map(event -> RollupWindow.decode(project, new WindowInterval(level, start(event)), event.value()));
+                .map(event -> RollupWindow.decode(project, new RollupInterval(level, start(event)), event.value()));
     }
 
     private List<RoomEvent<byte[]>> before(RollupResolution level, long millis) {

@@ -41,15 +41,15 @@ final class RollupWindow {
     }
 
     private final String project;
-    private final WindowInterval span;
+    private final RollupInterval span;
     private final Map<EndpointKey, Series> series = new LinkedHashMap<>();
 
-    RollupWindow(String project, WindowInterval span) {
+    RollupWindow(String project, RollupInterval span) {
         this.project = project;
         this.span = span;
     }
 
-    static RollupWindow decode(String project, WindowInterval span, byte[] stored) {
+    static RollupWindow decode(String project, RollupInterval span, byte[] stored) {
         ByteBuffer in = ByteBuffer.wrap(stored);
         if (Varints.number(in) != VERSION) {
             throw new IllegalStateException("a window of " + project + " has an unknown version");
@@ -77,7 +77,7 @@ final class RollupWindow {
         return out.toByteArray();
     }
 
-    WindowInterval span() {
+    RollupInterval span() {
         return span;
     }
 

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.extension.http.OutboundTransport;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.monitoring.request.HttpCapture;
@@ -47,11 +47,11 @@ class RequestReplayerTest {
 
     private final List<String> sent = new ArrayList<>();
     private String address = "10.1.2.3";
-    private Function<OutboundTransport.Receiver, CompletableFuture<?>> target =
+    private Function<HttpAndMailTransport.Receiver, CompletableFuture<?>> target =
             _ -> CompletableFuture.completedFuture(true);
 
     private final RequestReplayer replayer = new RequestReplayer(
-            new ReplaySettings(
+            new HttpReplaySettings(
                     List.of("staging.example"),
                     List.of("/Admin/", "/users/*/password", "/v1/internal/**"),
                     Duration.ofMillis(1),
@@ -61,7 +61,7 @@ class RequestReplayerTest {
                     1,
                     Duration.ZERO,
                     0),
-            new OutboundTransport() {
+            new HttpAndMailTransport() {
                 @Override
                 public CompletableFuture<List<InetAddress>> resolve(String host) {
                     return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address)));
@@ -93,7 +93,7 @@ class RequestReplayerTest {
 
     private JsonNode replay(String base, String path) {
         HttpCapture capture = new HttpCapture("", Map.of(), HttpCapture.Body.EMPTY, Map.of(), HttpCapture.Body.EMPTY);
-        byte[] data = RequestSnapshot.redacted(
+        byte[] data = StoredHttpCapture.redacted(
                 new HttpCapture.Captured(HttpRequestRecord.of(1, "GET", path, 200, 1), capture),
                 new HttpRedactor(SECRETS, 1024));
         Optional<String> none = Optional.empty();
@@ -109,7 +109,7 @@ class RequestReplayerTest {
             public void refund(long bytes) {}
         };
         return replayer.replay(
-                new RequestSnapshot("shop", event),
+                new StoredHttpCapture("shop", event),
                 new RequestCapturePolicy(List.of(), base, List.of()),
                 new ExtensionRequest(
                         SnakeCaseJson.MAPPER.createObjectNode(), Map.of(), InputStream.nullInputStream(), CALLER, heap),

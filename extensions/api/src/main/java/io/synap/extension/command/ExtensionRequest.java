@@ -1,12 +1,12 @@
 package io.synap.extension.command;
 
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.extension.command.ExtensionFields.TO;
+import static io.synap.extension.command.ExtensionCommandFields.FROM;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.TO;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
@@ -155,7 +155,7 @@ public record ExtensionRequest(
     }
 
     /** The address of a path of this server, for people. It is the path alone if neither the settings nor the request tell more. */
-    public String link(LinkSettings settings, String path) {
+    public String link(PublicLinkSettings settings, String path) {
         return (settings.publicUrl().isEmpty() ? header(ORIGIN) : settings.publicUrl()) + path;
     }
 

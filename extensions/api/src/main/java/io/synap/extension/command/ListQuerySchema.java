@@ -1,11 +1,11 @@
 package io.synap.extension.command;
 
-import static io.synap.extension.command.ExtensionFields.CURSOR;
-import static io.synap.extension.command.ExtensionFields.LIMIT;
-import static io.synap.extension.command.ExtensionFields.OFFSET;
-import static io.synap.extension.command.ExtensionFields.ORDER;
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
+import static io.synap.extension.command.ExtensionCommandFields.CURSOR;
+import static io.synap.extension.command.ExtensionCommandFields.LIMIT;
+import static io.synap.extension.command.ExtensionCommandFields.OFFSET;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionCommandFields.ROW_CURSORS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -164,16 +164,16 @@ public final class ListQuerySchema<T> {
         if (all.size() > FILTERS_MAX) {
             throw ExtensionRequest.invalid("a request has at most " + FILTERS_MAX + " filters");
         }
-        if (arguments.hasNonNull(ExtensionFields.SEARCH.name())) {
-            all.add(search(arguments.get(ExtensionFields.SEARCH.name())));
+        if (arguments.hasNonNull(ExtensionCommandFields.SEARCH.name())) {
+            all.add(search(arguments.get(ExtensionCommandFields.SEARCH.name())));
         }
         return all.stream().reduce(row -> true, Predicate::and);
     }
 
     private Predicate<T> search(JsonNode argument) {
-        if (!argument.isValueNode() || argument.asText().length() > ExtensionFields.SEARCH.max()) {
+        if (!argument.isValueNode() || argument.asText().length() > ExtensionCommandFields.SEARCH.max()) {
             throw ExtensionRequest.invalid(
-                    "search must be a text of at most " + ExtensionFields.SEARCH.max() + " characters");
+                    "search must be a text of at most " + ExtensionCommandFields.SEARCH.max() + " characters");
         }
         List<String> keywords =
                 List.of(argument.asText().strip().toLowerCase(Locale.ROOT).split("\\s+"));

@@ -19,10 +19,10 @@ public final class WebhookClient {
     private static final int URL_CHARS_MAX = 2000;
 
     private final AllowedHosts hosts;
-    private final OutboundTransport outboundTransport;
+    private final HttpAndMailTransport outboundTransport;
     private final Clock clock;
 
-    public WebhookClient(AllowedHosts hosts, OutboundTransport outboundTransport, Clock clock) {
+    public WebhookClient(AllowedHosts hosts, HttpAndMailTransport outboundTransport, Clock clock) {
         this.hosts = hosts;
         this.outboundTransport = outboundTransport;
         this.clock = clock;

@@ -62,7 +62,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      * @throws SynapException INVALID_CURSOR, also if the result has changed; INVALID_ARGUMENT if the budget is too small
      */
     public static TokenBudget of(
-            ObjectNode result, DetailTier tier, int budget, String subject, @Nullable String cursor) {
+            ObjectNode result, OutputDetailLevel tier, int budget, String subject, @Nullable String cursor) {
         List<Row> rows = rows(result);
         CRC32 sum = new CRC32();
         rows.forEach(row -> sum.update(SnakeCaseJson.write(row.value())));
@@ -92,7 +92,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      *
      * @param next the cursor of the page after it; null on the last page
      */
-    public static TokenBudget ofPage(ObjectNode result, DetailTier tier, @Nullable String next) {
+    public static TokenBudget ofPage(ObjectNode result, OutputDetailLevel tier, @Nullable String next) {
         List<Row> rows = rows(result);
         TokenBudget portion = fit(result, rows, tier, tier.tokensMax(), taken -> next);
         if (!portion.isWhole) {
@@ -107,7 +107,8 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      * @param cursors after each row of the one list
      * @param next the cursor of the page after it; null on the last page
      */
-    public static TokenBudget ofPage(ObjectNode result, DetailTier tier, List<String> cursors, @Nullable String next) {
+    public static TokenBudget ofPage(
+            ObjectNode result, OutputDetailLevel tier, List<String> cursors, @Nullable String next) {
         TokenBudget portion = fit(
                 result,
                 rows(result),
@@ -141,7 +142,11 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
 
     /** @param cursors gives the cursor after so many rows */
     private static TokenBudget fit(
-            ObjectNode result, List<Row> rows, DetailTier tier, int budget, IntFunction<@Nullable String> cursors) {
+            ObjectNode result,
+            List<Row> rows,
+            OutputDetailLevel tier,
+            int budget,
+            IntFunction<@Nullable String> cursors) {
         if (budget < BUDGET_MIN) {
             throw ExtensionRequest.invalid(
                     "a budget of " + budget + " tokens is too small; give at least " + BUDGET_MIN);
@@ -181,7 +186,8 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                 json.put("tokens", LlmTokenEstimator.count(json.toString())), taken, taken == rows.size());
     }
 
-    private static ObjectNode envelope(ObjectNode data, List<Row> rest, @Nullable String cursor, DetailTier tier) {
+    private static ObjectNode envelope(
+            ObjectNode data, List<Row> rest, @Nullable String cursor, OutputDetailLevel tier) {
         ObjectNode json = SnakeCaseJson.object().put("notice", NOTICE).set("data", data);
         for (Row row : rest) {
             ObjectNode omitted = json.withObjectProperty("omitted");
@@ -192,7 +198,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                     .put(
                             "more",
                             "Repeat the call with this cursor for the rest"
-                                    + (tier == DetailTier.FULL ? "." : ", or start again with a higher tier."));
+                                    + (tier == OutputDetailLevel.FULL ? "." : ", or start again with a higher tier."));
         }
         return json.put("tier", tier.text()).put("tokens", tier.tokensMax());
     }
@@ -202,7 +208,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      *
      * @param kept how many of its own members it keeps in any case
      */
-    private static JsonNode shrunk(JsonNode value, DetailTier tier, int tokensMax, int kept) {
+    private static JsonNode shrunk(JsonNode value, OutputDetailLevel tier, int tokensMax, int kept) {
         int members = 2 * tier.rowsMax();
         for (int text = tier.textTokensMax(); ; text = text * 2 / 3, members = members * 3 / 4) {
             JsonNode cut = cut(value, Math.max(text, 15), Math.max(members, 1), Math.min(members, DEPTH_MAX), kept);

@@ -24,7 +24,7 @@ class TokenBudgetTest {
     }
 
     private static TokenBudget minimal(ObjectNode result) {
-        return TokenBudget.of(result, DetailTier.MINIMAL, 800, "", null);
+        return TokenBudget.of(result, OutputDetailLevel.MINIMAL, 800, "", null);
     }
 
     private static String text(Random random) {
@@ -57,7 +57,7 @@ class TokenBudgetTest {
             int count = random.nextInt(20);
             IntStream.range(0, count)
                     .forEach(i -> result.withArrayProperty("rows").add(value(random, 3)));
-            for (DetailTier tier : DetailTier.values()) {
+            for (OutputDetailLevel tier : OutputDetailLevel.values()) {
                 int rows = 0;
                 String cursor = null;
                 do {
@@ -105,8 +105,8 @@ class TokenBudgetTest {
         List<String> cursors = new ArrayList<>();
         IntStream.range(0, 1000).forEach(i -> cursors.add("after " + i));
 
-        TokenBudget part = TokenBudget.ofPage(result(1000, 0), DetailTier.MINIMAL, cursors, "next");
-        TokenBudget whole = TokenBudget.ofPage(result(1000, 0), DetailTier.FULL, cursors, "next");
+        TokenBudget part = TokenBudget.ofPage(result(1000, 0), OutputDetailLevel.MINIMAL, cursors, "next");
+        TokenBudget whole = TokenBudget.ofPage(result(1000, 0), OutputDetailLevel.FULL, cursors, "next");
 
         assertThat(part.json().path("cursor").asText())
                 .isEqualTo("after " + part.json().at("/data/problems/" + (part.rows() - 1)));
@@ -117,9 +117,9 @@ class TokenBudgetTest {
     void aCursorOfAChangedResultAndATinyBudgetAreRefused() {
         String cursor = minimal(result(1000, 0)).json().path("cursor").asText();
 
-        assertThatThrownBy(() -> TokenBudget.of(result(1001, 0), DetailTier.MINIMAL, 800, "", cursor))
+        assertThatThrownBy(() -> TokenBudget.of(result(1001, 0), OutputDetailLevel.MINIMAL, 800, "", cursor))
                 .hasMessageContaining("start without a cursor");
-        assertThatThrownBy(() -> TokenBudget.of(result(1, 0), DetailTier.MINIMAL, 50, "", null))
+        assertThatThrownBy(() -> TokenBudget.of(result(1, 0), OutputDetailLevel.MINIMAL, 50, "", null))
                 .hasMessageContaining("give at least 400");
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.jobs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
@@ -9,13 +9,13 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.Permission.READ;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of job runs. Immutable. */
@@ -55,27 +55,27 @@ public final class JobRunDescriptors {
     private static final FieldSchema JOB_RUN_TYPE =
             type("JobRun", RUN_STATE.requiring(ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.QUEUE));
 
-    public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
     public static final CommandSpec RUN = ALL.write("jobs.run", "Publishes a job.")
             .takes(JobTypeDescriptors.TYPE, optional(PAYLOAD, KEY, DELAY_MS, CORRELATION_ID, CAUSATION_ID))
             .answers(JOB_RUN_TYPE)
-            .at(Route.post("/api/v1/jobs/{type}/run").status(202));
+            .at(CommandRoute.post("/api/v1/jobs/{type}/run").status(202));
     public static final CommandSpec REPORT = ALL.write(
                     "jobs.report", "Stores the progress or the result of a job, and renews its lease.")
             .needs(READ)
             .takes(JobTypeDescriptors.TYPE, RECEIPT, optional(PROGRESS, NOTE, RESULT))
             .answers(RUN_STATE)
-            .at(Route.post("/api/v1/jobs/{type}/progress"));
+            .at(CommandRoute.post("/api/v1/jobs/{type}/progress"));
     public static final CommandSpec LIST_RUNS = ALL.read(
                     "jobs.list_runs", "Lists the history of jobs, the newest first.")
             .takes(filters(RUN_STATE.except(JobTypeDescriptors.QUEUE, MESSAGE_ID, PROGRESS, NOTE)), LIST_OPTIONS)
-            .answers(LogFields.pageOf(JOB_RUN_TYPE, "The runs."))
-            .at(Route.get("/api/v1/jobs/runs"));
+            .answers(LogCommandFields.pageOf(JOB_RUN_TYPE, "The runs."))
+            .at(CommandRoute.get("/api/v1/jobs/runs"));
     public static final CommandSpec GET_RUN = ALL.read("jobs.get_run", "Shows a job with its result.")
             .takes(ID)
             .answers(RUN_STATE, optional(RESULT))
-            .at(Route.get("/api/v1/jobs/runs/{id}"));
+            .at(CommandRoute.get("/api/v1/jobs/runs/{id}"));
 
     private JobRunDescriptors() {}
 }

@@ -1,6 +1,6 @@
 package io.synap.jobs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.integer;
@@ -11,13 +11,13 @@ import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.time.Duration;
 
 /** The commands and fields of job schedules. Immutable. */
@@ -63,7 +63,7 @@ public final class JobScheduleDescriptors {
     private static final FieldSchema CHANGED_SCHEDULE =
             JOB_SCHEDULE_TYPE.requiring(JobRunDescriptors.ID, JobTypeDescriptors.TYPE, JobTypeDescriptors.PAUSED);
 
-    public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
     public static final CommandSpec CREATE_SCHEDULE = ALL.configure(
                     "jobs.create_schedule", "Creates a schedule for a type of job.")
@@ -74,7 +74,7 @@ public final class JobScheduleDescriptors {
                     SCHEDULE_SETTINGS,
                     optional(JobTypeDescriptors.PAUSED))
             .answers(JOB_SCHEDULE_TYPE)
-            .at(Route.post("/api/v1/jobs/schedules").status(201));
+            .at(CommandRoute.post("/api/v1/jobs/schedules").status(201));
     public static final CommandSpec LIST_SCHEDULES = ALL.read("jobs.list_schedules", "Lists the schedules of jobs.")
             .takes(
                     filters(
@@ -84,42 +84,42 @@ public final class JobScheduleDescriptors {
                             JobTypeDescriptors.PAUSED,
                             NEXT_MS,
                             JobTypeDescriptors.CREATED_MS),
-                    LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
-            .at(Route.get("/api/v1/jobs/schedules"));
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
+            .at(CommandRoute.get("/api/v1/jobs/schedules"));
     public static final CommandSpec GET_SCHEDULE = ALL.read("jobs.get_schedule", "Shows a schedule.")
             .takes(JobRunDescriptors.ID)
             .answers(JOB_SCHEDULE_TYPE)
-            .at(Route.get("/api/v1/jobs/schedules/{id}"));
+            .at(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec UPDATE_SCHEDULE = ALL.configure(
                     "jobs.update_schedule", "Changes those settings of a schedule that are given.")
             .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
             .answers(CHANGED_SCHEDULE)
-            .at(Route.put("/api/v1/jobs/schedules/{id}"));
+            .at(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
             .takes(JobRunDescriptors.ID)
-            .answers(JobRunDescriptors.ID, LogFields.WAS_DELETED)
-            .at(Route.delete("/api/v1/jobs/schedules/{id}"));
+            .answers(JobRunDescriptors.ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
             .takes(JobRunDescriptors.ID)
             .answers(CHANGED_SCHEDULE)
-            .at(Route.post("/api/v1/jobs/schedules/{id}/pause"));
+            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
                     "jobs.resume_schedule", "Continues a schedule with its next tick.")
             .takes(JobRunDescriptors.ID)
             .answers(CHANGED_SCHEDULE)
-            .at(Route.post("/api/v1/jobs/schedules/{id}/resume"));
+            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
     public static final CommandSpec RUN_SCHEDULE = ALL.write(
                     "jobs.run_schedule", "Publishes the job of a schedule now, beside its ticks.")
             .takes(JobRunDescriptors.ID, optional(JobRunDescriptors.CORRELATION_ID, JobRunDescriptors.CAUSATION_ID))
             .answers(JobRunDescriptors.RUN_STATE)
-            .at(Route.post("/api/v1/jobs/schedules/{id}/run").status(202));
+            .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/run").status(202));
     public static final CommandSpec GET_TIMES = ALL.read(
                     "jobs.get_times", "Calculates the next ticks of a cron expression or a schedule.")
             .takes(optional(JobRunDescriptors.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
             .answers(array("times", JOB_TICK_TYPE, "The ticks."))
-            .at(Route.get("/api/v1/jobs/times"));
+            .at(CommandRoute.get("/api/v1/jobs/times"));
 
     private JobScheduleDescriptors() {}
 }

@@ -1,19 +1,19 @@
 package io.synap.jobs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.filters;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.logs.descriptor.LogFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.net.URL;
 import java.time.Duration;
 
@@ -57,32 +57,32 @@ public final class JobTypeDescriptors {
     private static final FieldSchema JOB_SETTINGS =
             optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
 
-    public static final CommandGroup ALL = ExtensionCommands.newQueueGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newQueueGroup();
 
     public static final CommandSpec CREATE_TYPE = ALL.configure(
                     "jobs.create_type", "Creates a type of job with its queue.")
             .takes(TYPE, HANDLER, JOB_SETTINGS)
             .answers(JOB_TYPE_TYPE, optional(SECRET))
-            .at(Route.post("/api/v1/jobs").status(201));
+            .at(CommandRoute.post("/api/v1/jobs").status(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the figures of their queues.")
-            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(JOB_TYPE_TYPE, "The types."))
-            .at(Route.get("/api/v1/jobs"));
+            .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
+            .at(CommandRoute.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
             .answers(JOB_TYPE_TYPE)
-            .at(Route.get("/api/v1/jobs/{type}"));
+            .at(CommandRoute.get("/api/v1/jobs/{type}"));
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
                     "jobs.update_type", "Changes those settings of a type of job that are given.")
             .takes(TYPE, JOB_SETTINGS)
             .answers(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
-            .at(Route.put("/api/v1/jobs/{type}"));
+            .at(CommandRoute.put("/api/v1/jobs/{type}"));
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
-            .answers(TYPE, LogFields.WAS_DELETED)
-            .at(Route.delete("/api/v1/jobs/{type}"));
+            .answers(TYPE, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete("/api/v1/jobs/{type}"));
 
     private JobTypeDescriptors() {}
 }

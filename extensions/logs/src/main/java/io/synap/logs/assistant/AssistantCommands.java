@@ -164,7 +164,7 @@ public final class AssistantCommands {
     private ObjectNode byRules(AssistantQuery query, String reason, @Nullable Events events) throws IOException {
         // A budget is refused alike with and without a model.
         var _ = AssistantPrompt.room(query, store.newRedactor());
-        AssistantEvidence evidence = new EvidenceCollector(store, meaning, knowledge, query).evidence();
+        AssistantEvidence evidence = new AssistantEvidenceCollector(store, meaning, knowledge, query).evidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";
         String text =
                 RuleBasedAnswer.of(query, evidence, store.newRedactor()) + (reason.isEmpty() ? "" : "\n\n" + notice);
@@ -180,7 +180,7 @@ public final class AssistantCommands {
         return prompts().get(parsedRequest.query(), () -> {
             int room = AssistantPrompt.room(parsedRequest.query(), store.newRedactor());
             AssistantEvidence evidence =
-                    new EvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
+                    new AssistantEvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
             return new Prepared(
                     AssistantPrompt.of(parsedRequest.query(), evidence, room, store.newRedactor()), evidence.sources());
         });

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
-import io.synap.logs.analysis.correlation.Correlation;
+import io.synap.logs.analysis.correlation.CorrelationFinding;
 import io.synap.logs.analysis.duration.BottleneckDetector;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.analysis.report.AnalysisReport;
@@ -23,7 +23,7 @@ record AssistantEvidence(
         AnalysisPromptContext context,
         List<Item> focus,
         List<AnomalyFinding> anomalies,
-        List<Correlation> correlations,
+        List<CorrelationFinding> correlations,
         List<BottleneckDetector.Bottleneck> bottlenecks,
         Choice choice) {
 

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -42,8 +42,8 @@ final class PromptCache {
     }
 
     Prepared get(AssistantQuery query, Supplier<Prepared> maker) {
-        ProjectRooms rooms = store.rooms(query.project());
-        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), rooms.room(ProjectRooms.KNOWLEDGE))
+        LogProjectRooms rooms = store.rooms(query.project());
+        List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), rooms.room(LogProjectRooms.KNOWLEDGE))
                 .map(PromptCache::version)
                 .toList();
         String state = version(rooms.state());

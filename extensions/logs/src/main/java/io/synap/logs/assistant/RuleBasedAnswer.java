@@ -3,8 +3,8 @@ package io.synap.logs.assistant;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
-import io.synap.logs.analysis.classify.ErrorCategory;
-import io.synap.logs.analysis.correlation.Correlation;
+import io.synap.logs.analysis.classify.LogErrorCategory;
+import io.synap.logs.analysis.correlation.CorrelationFinding;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
@@ -61,7 +61,7 @@ final class RuleBasedAnswer {
                 .orElse("The project has no completed analysis, so this is about its patterns alone."));
         text.append(evidence.choice().sentence).append('\n');
         if (!evidence.focus().isEmpty()
-                && evidence.focus().stream().allMatch(each -> each.pattern().category() == ErrorCategory.NONE)) {
+                && evidence.focus().stream().allMatch(each -> each.pattern().category() == LogErrorCategory.NONE)) {
             text.append("None of the following patterns reports a problem; others can.\n");
         }
     }
@@ -87,7 +87,7 @@ final class RuleBasedAnswer {
         TopPattern pattern = item.pattern();
         String example = redaction.apply(pattern.example());
         String template = redaction.apply(pattern.template());
-        boolean isProblem = pattern.category() != ErrorCategory.NONE;
+        boolean isProblem = pattern.category() != LogErrorCategory.NONE;
         text.append('\n').append(number == 0 ? "" : number + ". ").append(cut(template.isEmpty() ? example : template));
         text.append("\nWhat happened: ")
                 .append(
@@ -113,14 +113,14 @@ final class RuleBasedAnswer {
                 .filter(line -> line.startsWith("Caused by:"))
                 .reduce((_, last) -> last)
                 .ifPresent(line -> detail(cut(line)));
-        BuiltInAdvice advice = BuiltInAdvice.of(pattern);
+        TroubleshootingAdvice advice = TroubleshootingAdvice.of(pattern);
         if (isProblem || number == 0) {
             advise(advice, number, basis(pattern, template + example));
         }
         item.knowledge().forEach(entry -> quote(entry, number));
     }
 
-    private void advise(BuiltInAdvice advice, int number, String basis) {
+    private void advise(TroubleshootingAdvice advice, int number, String basis) {
         Integer earlier = said.putIfAbsent(advice, number);
         if (earlier != null) {
             text.append("Likely cause and what to check: as for ")
@@ -134,7 +134,7 @@ final class RuleBasedAnswer {
 
     /** The words that have decided the category. Those that the redaction has removed are not named. */
     private static String basis(TopPattern pattern, String shown) {
-        if (pattern.category() == ErrorCategory.NONE) {
+        if (pattern.category() == LogErrorCategory.NONE) {
             return "";
         }
         return pattern.evidence().stream()
@@ -197,7 +197,7 @@ final class RuleBasedAnswer {
         items.forEach(each -> detail("- " + sentence.apply(each)));
     }
 
-    private String party(Correlation.Party party) {
+    private String party(CorrelationFinding.Subject party) {
         return '"' + line(Objects.requireNonNullElse(party.template(), party.project())) + '"';
     }
 

@@ -1,7 +1,7 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -11,15 +11,15 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of AI providers. Immutable. */
 public final class AiProviderDescriptors {
@@ -58,22 +58,22 @@ public final class AiProviderDescriptors {
             CIRCUIT_BREAKER_TYPE,
             "One for each provider, and one as NAME:MODEL for each other model that has failures.");
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
-    private static final CommandGroup READING = ExtensionCommands.onServer(ALL, CommandFlag.READONLY);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+    private static final CommandGroup READING = ExtensionDescriptorFactory.onServer(ALL, RedisCommandFlag.READONLY);
 
     public static final CommandSpec GET_AI = SCOPED.read("logs.get_ai", "Shows the AI providers of a project.")
             .answers(PROJECT, PROVIDER_CHOICE)
-            .at(Route.get(PROJECT_PATH + "/ai"));
+            .at(CommandRoute.get(PROJECT_PATH + "/ai"));
     public static final CommandSpec SET_AI = SCOPED.configure(
                     "logs.set_ai", "Chooses the AI providers of a project, in their order.")
             .takes(optional(PROVIDERS))
             .answers(PROJECT, PROVIDER_CHOICE)
-            .at(Route.put(PROJECT_PATH + "/ai"));
+            .at(CommandRoute.put(PROJECT_PATH + "/ai"));
     public static final CommandSpec RESET_AI = SCOPED.configure(
                     "logs.reset_ai", "Lets a project use the default AI providers of the server.")
             .answers(PROJECT, PROVIDER_CHOICE)
-            .at(Route.delete(PROJECT_PATH + "/ai"));
+            .at(CommandRoute.delete(PROJECT_PATH + "/ai"));
     public static final CommandSpec TEST_AI = SCOPED.configure(
                     "logs.test_ai", "Asks the AI providers of a project a question without logs.")
             .counts(RateLimitClass.AI)
@@ -88,21 +88,21 @@ public final class AiProviderDescriptors {
                             .orNull(),
                     flag("cached", "Whether the answer is from the cache."),
                     flag("truncated", "Whether the limit of tokens or a filter of the provider has ended the text."))
-            .at(Route.post(PROJECT_PATH + "/ai/test"));
+            .at(CommandRoute.post(PROJECT_PATH + "/ai/test"));
     public static final CommandSpec LIST_BREAKERS = READING.admin(
                     "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
             .answers(BREAKERS)
-            .at(Route.get("/api/v1/circuit-breakers"));
+            .at(CommandRoute.get("/api/v1/circuit-breakers"));
     // The breakers and the cache are on the heap of one server, so changing them is no write.
     public static final CommandSpec RESET_BREAKERS = READING.admin(
                     "logs.reset_breakers", "Closes the circuit breaker of one AI provider, or all.")
             .takes(optional(PROVIDER))
             .answers(BREAKERS)
-            .at(Route.post("/api/v1/circuit-breakers/reset"));
+            .at(CommandRoute.post("/api/v1/circuit-breakers/reset"));
     public static final CommandSpec CLEAR_CACHE = READING.admin(
                     "logs.clear_cache", "Removes all cached answers of AI providers.")
             .answers(integer("cleared", "How many answers were removed."))
-            .at(Route.post("/api/v1/cache/clear"));
+            .at(CommandRoute.post("/api/v1/cache/clear"));
 
     private AiProviderDescriptors() {}
 }

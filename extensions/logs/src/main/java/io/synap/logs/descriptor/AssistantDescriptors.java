@@ -1,5 +1,6 @@
 package io.synap.logs.descriptor;
 
+import static io.synap.protocol.command.CommandRoute.post;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -9,9 +10,8 @@ import static io.synap.protocol.command.Field.number;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.post;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
@@ -75,7 +75,7 @@ public final class AssistantDescriptors {
     public static final Field MESSAGES = array(
             "messages", CHAT_MESSAGE_TYPE, "The conversation so far. Without message, its last one is the question.");
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec EXPLAIN = ALL.read(
                     "logs.explain", "Explains a pattern, an entry or an analysis, by a model or by rules.")
@@ -83,14 +83,16 @@ public final class AssistantDescriptors {
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
-            .at(post(ExtensionCommands.PROJECT_PATH + "/explain").answersAs("application/json", "text/event-stream"));
+            .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/explain")
+                    .answersAs("application/json", "text/event-stream"));
     public static final CommandSpec CHAT = ALL.read(
                     "logs.chat", "Answers a question about an analysis, by a model or by rules.")
             .counts(RateLimitClass.AI)
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
             .answers(ASSISTANT_REPLY)
-            .at(post(ExtensionCommands.PROJECT_PATH + "/chat").answersAs("text/event-stream", "application/json"));
+            .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/chat")
+                    .answersAs("text/event-stream", "application/json"));
 
     private AssistantDescriptors() {}
 }

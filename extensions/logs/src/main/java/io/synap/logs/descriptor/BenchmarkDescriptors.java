@@ -8,13 +8,13 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.choice;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of the built-in benchmark. Immutable. */
 public final class BenchmarkDescriptors {
@@ -59,32 +59,32 @@ public final class BenchmarkDescriptors {
             optional(string("error", "Why the run has failed.")),
             string("measures", "What the figures include, as sentences."));
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup READING = ExtensionCommands.onServer(ALL, CommandFlag.READONLY);
-    private static final CommandGroup WRITING = ExtensionCommands.onServer(ALL, CommandFlag.WRITE);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup READING = ExtensionDescriptorFactory.onServer(ALL, RedisCommandFlag.READONLY);
+    private static final CommandGroup WRITING = ExtensionDescriptorFactory.onServer(ALL, RedisCommandFlag.WRITE);
 
     public static final CommandSpec START = WRITING.admin("benchmark.start", "Starts the built-in benchmark.")
             .takes(optional(FAMILIES, DURATION_MS, CLIENTS, VALUE_BYTES))
             .answers(BENCHMARK_TYPE)
-            .at(Route.post("/api/v1/benchmarks").status(202));
+            .at(CommandRoute.post("/api/v1/benchmarks").status(202));
     public static final CommandSpec LIST = READING.admin(
                     "benchmark.list", "Lists the last runs of the benchmark, the newest first.")
             .answers(array("benchmarks", BENCHMARK_TYPE, "The last 20 runs."))
-            .at(Route.get("/api/v1/benchmarks"));
+            .at(CommandRoute.get("/api/v1/benchmarks"));
     public static final CommandSpec GET = READING.admin("benchmark.get", "Shows a run of the benchmark.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
-            .at(Route.get("/api/v1/benchmarks/{id}"));
+            .at(CommandRoute.get("/api/v1/benchmarks/{id}"));
     public static final CommandSpec REPORT = READING.admin(
                     "benchmark.report", "Shows a run of the benchmark as a web page.")
             .unnamed()
             .takes(ID)
-            .at(Route.get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
+            .at(CommandRoute.get("/api/v1/benchmarks/{id}/report").answersAs("text/html"));
     public static final CommandSpec CANCEL = WRITING.admin(
                     "benchmark.cancel", "Ends a run of the benchmark, if it is running.")
             .takes(ID)
             .answers(BENCHMARK_TYPE)
-            .at(Route.post("/api/v1/benchmarks/{id}/cancel"));
+            .at(CommandRoute.post("/api/v1/benchmarks/{id}/cancel"));
 
     private BenchmarkDescriptors() {}
 }

@@ -1,10 +1,10 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.SEVERITY;
-import static io.synap.logs.descriptor.LogFields.TEMPLATE;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.SEVERITY;
+import static io.synap.logs.descriptor.LogCommandFields.TEMPLATE;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -14,12 +14,12 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of pattern classification. Immutable. */
 public final class ClassificationDescriptors {
@@ -35,12 +35,17 @@ public final class ClassificationDescriptors {
             string("severity", "How urgent the error is.").oneOf("low", "medium", "high", "critical");
 
     private static final FieldSchema CLASSIFICATION = FieldSchema.of(
-            PatternDescriptors.SUMMARY_CATEGORY,
+            LogPatternDescriptors.SUMMARY_CATEGORY,
             string("severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
-            PatternDescriptors.CONFIDENCE,
-            PatternDescriptors.EVIDENCE);
-    private static final FieldSchema CLASS_CORRECTION_TYPE =
-            type("ClassCorrection", LogFields.PATTERN_ID, TEMPLATE, LogFields.CATEGORY, SEVERITY, CORRECTED_MS);
+            LogPatternDescriptors.CONFIDENCE,
+            LogPatternDescriptors.EVIDENCE);
+    private static final FieldSchema CLASS_CORRECTION_TYPE = type(
+            "ClassCorrection",
+            LogCommandFields.PATTERN_ID,
+            TEMPLATE,
+            LogCommandFields.CATEGORY,
+            SEVERITY,
+            CORRECTED_MS);
     private static final FieldSchema CLASS_RULE_TYPE = type(
             "ClassRule",
             ID,
@@ -56,48 +61,48 @@ public final class ClassificationDescriptors {
                     array("unless", STRING, "Phrases of which none may be there.")));
     private static final Field CLASSIFICATION_RULES = array("rules", CLASS_RULE_TYPE, "The rules.");
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec GET_RULES = ALL.read(
                     "logs.get_rules", "Shows the rules that classify the patterns of a project.")
             .takes(optional(BUILT_IN))
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(Route.get(PROJECT_PATH + "/classes/rules"));
+            .at(CommandRoute.get(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec SET_RULES = ALL.configure("logs.set_rules", "Replaces the rules of a project.")
             .takes(optional(RULES, TEXT))
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(Route.put(PROJECT_PATH + "/classes/rules"));
+            .at(CommandRoute.put(PROJECT_PATH + "/classes/rules"));
     public static final CommandSpec GET_RULES_FILE = ALL.read(
                     "logs.get_rules_file", "Shows the rules of a project as YAML.")
             .unnamed()
-            .takes(ExtensionCommands.ANY_PARAMETERS, optional(BUILT_IN))
-            .answers(LogFields.SHIPPER_RESPONSE)
-            .at(Route.get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
+            .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(BUILT_IN))
+            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .at(CommandRoute.get(PROJECT_PATH + "/classes/rules.yaml").answersAs("application/yaml"));
     public static final CommandSpec SET_RULES_FILE = ALL.configure(
                     "logs.set_rules_file", "Replaces the rules of a project by a file with YAML or JSON.")
             .unnamed()
             .answers(CLASSIFICATION_RULES, TEXT)
-            .at(Route.put(PROJECT_PATH + "/classes/rules.yaml").body(Route.Body.BYTES));
+            .at(CommandRoute.put(PROJECT_PATH + "/classes/rules.yaml").body(CommandRoute.Body.BYTES));
     public static final CommandSpec CLASSIFY = ALL.read("logs.classify", "Classifies a message, and stores nothing.")
-            .takes(MESSAGE, optional(LogFields.LEVEL, RULES, TEXT))
-            .answers(TEMPLATE, LogFields.LEVEL, CLASSIFICATION)
-            .at(Route.post(PROJECT_PATH + "/classes/test"));
+            .takes(MESSAGE, optional(LogCommandFields.LEVEL, RULES, TEXT))
+            .answers(TEMPLATE, LogCommandFields.LEVEL, CLASSIFICATION)
+            .at(CommandRoute.post(PROJECT_PATH + "/classes/test"));
     public static final CommandSpec CORRECT_PATTERN = ALL.configure(
                     "logs.correct_pattern",
                     "Sets the category or the severity of a pattern. Similar patterns learn from it.")
             .takes(ID, optional(CLASSIFICATION_CATEGORY, CLASSIFICATION_SEVERITY))
             .answers(CLASSIFICATION)
-            .at(Route.put(PROJECT_PATH + "/patterns/{id}/correction"));
+            .at(CommandRoute.put(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec UNDO_CORRECTION = ALL.configure(
                     "logs.undo_correction", "Removes the correction of a pattern.")
             .takes(ID)
-            .answers(LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/patterns/{id}/correction"));
+            .answers(LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/correction"));
     public static final CommandSpec LIST_CORRECTIONS = ALL.read(
                     "logs.list_corrections", "Lists the corrections of a project, the latest first.")
-            .takes(filters(CLASS_CORRECTION_TYPE), LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
-            .at(Route.get(PROJECT_PATH + "/classes/corrections"));
+            .takes(filters(CLASS_CORRECTION_TYPE), LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(CLASS_CORRECTION_TYPE, "The corrections."))
+            .at(CommandRoute.get(PROJECT_PATH + "/classes/corrections"));
 
     private ClassificationDescriptors() {}
 }

@@ -1,9 +1,9 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -13,12 +13,12 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of the knowledge base. Immutable. */
 public final class KnowledgeDescriptors {
@@ -71,8 +71,8 @@ public final class KnowledgeDescriptors {
                     string("public_id", "The id under which other projects see it while it is public."),
                     integer("version", "The number of this version, from 1."),
                     UPDATED_BY,
-                    LogFields.CREATED_MS,
-                    LogFields.DELETED_MS,
+                    LogCommandFields.CREATED_MS,
+                    LogCommandFields.DELETED_MS,
                     flag("own_vote", "Whether it has helped the caller; absent without a vote, and in lists.")));
     private static final FieldSchema CONTENT = optional(PATTERN_IDS, TEXTS, LINKS, VISIBILITY);
     private static final FieldSchema KNOWLEDGE_CONTENT_TYPE = type("KnowledgeContent", ID, TITLE, CONTENT);
@@ -94,64 +94,64 @@ public final class KnowledgeDescriptors {
             LINKS);
     private static final FieldSchema ENTRY_FILTERS = filters(ID, TITLE, TEXTS, VOTES, UPDATED_MS);
     private static final FieldSchema ENTRY_PAGE =
-            FieldSchema.of(LogFields.pageOf(KNOWLEDGE_ENTRY_TYPE, "The entries."));
+            FieldSchema.of(LogCommandFields.pageOf(KNOWLEDGE_ENTRY_TYPE, "The entries."));
     public static final Field ENTRIES = array("entries", KNOWLEDGE_CONTENT_TYPE, "The entries, at most 1,000.");
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec CREATE = SCOPED.configure(
                     "logs.knowledge.create", "Adds an entry to the knowledge base.")
             .takes(optional(ID), TITLE, CONTENT)
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.post(PROJECT_PATH + "/knowledge").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/knowledge").status(201));
     public static final CommandSpec LIST = SCOPED.read("logs.knowledge.list", "Lists the entries of a project.")
             .takes(
-                    optional(TAG, LogFields.DELETED),
+                    optional(TAG, LogCommandFields.DELETED),
                     ENTRY_FILTERS,
-                    filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, LogFields.CREATED_MS),
+                    filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, LogCommandFields.CREATED_MS),
                     LIST_OPTIONS)
             .answers(ENTRY_PAGE)
-            .at(Route.get(PROJECT_PATH + "/knowledge"));
+            .at(CommandRoute.get(PROJECT_PATH + "/knowledge"));
     public static final CommandSpec LIST_PUBLIC = ALL.read(
                     "logs.knowledge.list_public", "Lists the public entries of all projects.")
             .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS)
             .answers(ENTRY_PAGE)
-            .at(Route.get("/api/v1/knowledge/public"));
+            .at(CommandRoute.get("/api/v1/knowledge/public"));
     public static final CommandSpec GET = SCOPED.read(
                     "logs.knowledge.get", "Shows an entry of a project, or a public one.")
             .takes(ID, optional(VERSION))
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.get(PROJECT_PATH + "/knowledge/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec UPDATE = SCOPED.configure(
                     "logs.knowledge.update", "Changes those fields of an entry that are given.")
             .takes(ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.put(PROJECT_PATH + "/knowledge/{id}"));
+            .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec DELETE = SCOPED.configure(
                     "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
-            .takes(ID, optional(LogFields.HARD, EXPECTED_VERSION))
-            .answers(ID, LogFields.WAS_DELETED, LogFields.REMOVED)
-            .at(Route.delete(PROJECT_PATH + "/knowledge/{id}"));
+            .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
+            .answers(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec VERSIONS = SCOPED.read("logs.knowledge.versions", "Lists the versions of an entry.")
             .takes(ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS)
             .answers(ENTRY_PAGE)
-            .at(Route.get(PROJECT_PATH + "/knowledge/{id}/versions"));
+            .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}/versions"));
     public static final CommandSpec RESTORE = SCOPED.configure(
                     "logs.knowledge.restore", "Restores a deleted entry, or the content of a former version.")
             .takes(ID, optional(VERSION, EXPECTED_VERSION))
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.post(PROJECT_PATH + "/knowledge/{id}/restore"));
+            .at(CommandRoute.post(PROJECT_PATH + "/knowledge/{id}/restore"));
     public static final CommandSpec VOTE = SCOPED.write(
                     "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
             .takes(ID, HELPFUL)
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.put(PROJECT_PATH + "/knowledge/{id}/feedback"));
+            .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}/feedback"));
     public static final CommandSpec UNDO_VOTE = SCOPED.write(
                     "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
             .takes(ID)
             .answers(KNOWLEDGE_ENTRY_TYPE)
-            .at(Route.delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
+            .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
     public static final CommandSpec SUGGEST = SCOPED.read(
                     "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
             .takes(optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
@@ -160,13 +160,13 @@ public final class KnowledgeDescriptors {
                     string("encoder", "What compares meanings; empty if there are no entries."),
                     integer("entries", "How many entries were searched."),
                     integer("entries_without_vector", "How many of them the model could not compare yet."))
-            .at(Route.get(PROJECT_PATH + "/knowledge-suggestions"))
-            .at(Route.post(PROJECT_PATH + "/knowledge-suggestions"));
+            .at(CommandRoute.get(PROJECT_PATH + "/knowledge-suggestions"))
+            .at(CommandRoute.post(PROJECT_PATH + "/knowledge-suggestions"));
     public static final CommandSpec EXPORT = SCOPED.read(
                     "logs.knowledge.export", "Gives the entries in the form of an import.")
             .takes(optional(AFTER))
             .answers(ENTRIES, optional(NEXT))
-            .at(Route.get(PROJECT_PATH + "/knowledge-export"));
+            .at(CommandRoute.get(PROJECT_PATH + "/knowledge-export"));
     public static final CommandSpec IMPORT = SCOPED.configure(
                     "logs.knowledge.import", "Adds or replaces entries by their ids.")
             .takes(ENTRIES, optional(NEXT))
@@ -174,7 +174,7 @@ public final class KnowledgeDescriptors {
                     integer("created", "The number of such entries."),
                     integer("updated", "The number of such entries."),
                     integer("unchanged", "The number of such entries."))
-            .at(Route.post(PROJECT_PATH + "/knowledge-import"));
+            .at(CommandRoute.post(PROJECT_PATH + "/knowledge-import"));
 
     private KnowledgeDescriptors() {}
 }

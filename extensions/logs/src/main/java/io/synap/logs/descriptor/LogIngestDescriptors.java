@@ -1,22 +1,22 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.inBothScopes;
-import static io.synap.extension.command.ExtensionCommands.shipperRoute;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.SOURCE;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.inBothScopes;
+import static io.synap.extension.command.ExtensionDescriptorFactory.shipperRoute;
+import static io.synap.logs.descriptor.LogCommandFields.SOURCE;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of log ingestion. Immutable. */
 public final class LogIngestDescriptors {
@@ -27,11 +27,11 @@ public final class LogIngestDescriptors {
             integer("accepted", "The number of lines that are stored."),
             integer("rejected", "The number of lines that are refused."),
             integer("cut", "The number of lines that were too long, and are stored in part."),
-            LogFields.ERRORS);
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+            LogCommandFields.ERRORS);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SHIPPER =
-            ALL.each(command -> command.unnamed().answers(LogFields.SHIPPER_RESPONSE));
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+            ALL.each(command -> command.unnamed().answers(LogCommandFields.SHIPPER_RESPONSE));
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec INGEST = SCOPED.write("logs.ingest", "Adds lines to a project.")
             .takes(optional(SOURCE), LINES)
@@ -41,7 +41,7 @@ public final class LogIngestDescriptors {
             .unnamed()
             .takes(optional(SOURCE))
             .answers(LINE_COUNTS)
-            .at(Route.post(PROJECT_PATH + "/logs").body(Route.Body.BYTES));
+            .at(CommandRoute.post(PROJECT_PATH + "/logs").body(CommandRoute.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
             SHIPPER.write("logs.loki", "Adds lines to a project, with Loki's push.")
                     .takes(optional(PROJECT, SOURCE)),
@@ -65,15 +65,16 @@ public final class LogIngestDescriptors {
             .at(shipperRoute(PROJECT_PATH + "/elasticsearch/{index}/_bulk"));
     public static final CommandSpec BULK_INFO = SHIPPER.write(
                     "logs.bulk_info", "Answers the checks of Elasticsearch's clients.")
-            .takes(ExtensionCommands.ANY_PARAMETERS, optional(PROJECT))
-            .at(Route.get("/_cat/health").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/_cat/health").answersAs("application/json", "text/plain"))
-            .at(Route.get("/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/elasticsearch").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/elasticsearch/").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/elasticsearch/_cluster/health").answersAs("application/json", "text/plain"))
-            .at(Route.get(PROJECT_PATH + "/elasticsearch/_license").answersAs("application/json", "text/plain"));
+            .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(PROJECT))
+            .at(CommandRoute.get("/_cat/health").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/_cat/health").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get("/_cluster/health").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/_cluster/health").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/elasticsearch").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/elasticsearch/").answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/elasticsearch/_cluster/health")
+                    .answersAs("application/json", "text/plain"))
+            .at(CommandRoute.get(PROJECT_PATH + "/elasticsearch/_license").answersAs("application/json", "text/plain"));
 
     private LogIngestDescriptors() {}
 }

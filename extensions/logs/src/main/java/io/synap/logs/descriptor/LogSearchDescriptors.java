@@ -1,20 +1,20 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.extension.command.ExtensionFields.LIMIT;
-import static io.synap.extension.command.ExtensionFields.OFFSET;
-import static io.synap.extension.command.ExtensionFields.ORDER;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.extension.command.ExtensionFields.TO;
-import static io.synap.logs.descriptor.LogFields.ERROR;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
-import static io.synap.logs.descriptor.LogFields.NAME;
-import static io.synap.logs.descriptor.LogFields.PAGING;
-import static io.synap.logs.descriptor.LogFields.RECORD_SELECTION;
-import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.extension.command.ExtensionCommandFields.FROM;
+import static io.synap.extension.command.ExtensionCommandFields.LIMIT;
+import static io.synap.extension.command.ExtensionCommandFields.OFFSET;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.TO;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ERROR;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
+import static io.synap.logs.descriptor.LogCommandFields.PAGING;
+import static io.synap.logs.descriptor.LogCommandFields.RECORD_SELECTION;
+import static io.synap.logs.descriptor.LogCommandFields.UPDATED_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -25,16 +25,16 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.extension.command.ExtensionFields;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.RateLimitClass;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of records, searches and the live tail. Immutable. */
 public final class LogSearchDescriptors {
@@ -64,7 +64,7 @@ public final class LogSearchDescriptors {
             integer("limit", "The most values; 10 by default.").range(1, 1000);
 
     private static final FieldSchema SAVED_SEARCH_TYPE =
-            type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, LogFields.CREATED_MS, UPDATED_MS);
+            type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, LogCommandFields.CREATED_MS, UPDATED_MS);
     private static final FieldSchema INDEX_LAG_TYPE = type(
             "IndexLag",
             string("state", "What the index of this node does.").oneOf("starting", "ready", "rebuilding", "paused"),
@@ -80,19 +80,19 @@ public final class LogSearchDescriptors {
             "LogRecord",
             ID,
             PROJECT,
-            LogFields.TIME_MS,
-            LogFields.RECEIVED_MS,
-            LogFields.SOURCE,
-            LogFields.LEVEL,
-            LogFields.MESSAGE,
-            LogFields.BODY,
-            LogFields.LOGGER,
-            LogFields.THREAD,
-            LogFields.TRACE_ID,
-            LogFields.SPAN_ID,
-            LogFields.FORMAT,
-            LogFields.LINES,
-            LogFields.PATTERN_ID,
+            LogCommandFields.TIME_MS,
+            LogCommandFields.RECEIVED_MS,
+            LogCommandFields.SOURCE,
+            LogCommandFields.LEVEL,
+            LogCommandFields.MESSAGE,
+            LogCommandFields.BODY,
+            LogCommandFields.LOGGER,
+            LogCommandFields.THREAD,
+            LogCommandFields.TRACE_ID,
+            LogCommandFields.SPAN_ID,
+            LogCommandFields.FORMAT,
+            LogCommandFields.LINES,
+            LogCommandFields.PATTERN_ID,
             map("attributes", JsonType.STRING, "The other fields of the entry."),
             optional(flag(
                     "continuation", "Whether it is the rest of a stack trace that arrived later than its start.")));
@@ -109,34 +109,39 @@ public final class LogSearchDescriptors {
             field("index", INDEX_LAG_TYPE, "How far the index is behind the records."),
             optional(array(
                     "patterns", SEARCHED_PATTERN_TYPE, "The patterns that the question has found, the best first.")));
-    private static final FieldSchema SEARCH_PAGE_TYPE =
-            type("SearchPage", LogFields.PAGE_POSITION, SEARCH_STATUS, optional(LogFields.PAGE_ROW_CURSORS));
+    private static final FieldSchema SEARCH_PAGE_TYPE = type(
+            "SearchPage", LogCommandFields.PAGE_POSITION, SEARCH_STATUS, optional(LogCommandFields.PAGE_ROW_CURSORS));
     private static final Field DATA = array("data", LOG_RECORD_TYPE, "The records.");
     private static final FieldSchema SEARCH_TERMS = optional(Q, MODE, PATTERNS, LAST_MS);
     private static final Field SEARCH_METADATA =
             field("metadata", SEARCH_PAGE_TYPE, "The position of this page, and how complete it is.");
-    public static final FieldSchema TAIL_QUERY =
-            FieldSchema.of(RECORD_SELECTION, optional(ExtensionFields.CURSOR)).withFilters();
+    public static final FieldSchema TAIL_QUERY = FieldSchema.of(
+                    RECORD_SELECTION, optional(ExtensionCommandFields.CURSOR))
+            .withFilters();
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec LIST_RECORDS = SCOPED.read(
                     "logs.list_records", "Lists the records of a project, the newest first.")
-            .takes(optional(LogFields.COUNT), RECORD_SELECTION, PAGING)
-            .answers(DATA, ERROR, LogFields.METADATA)
-            .at(Route.get(PROJECT_PATH + "/logs"))
-            .at(Route.get(PROJECT_PATH + "/streaming/logs"));
+            .takes(optional(LogCommandFields.COUNT), RECORD_SELECTION, PAGING)
+            .answers(DATA, ERROR, LogCommandFields.METADATA)
+            .at(CommandRoute.get(PROJECT_PATH + "/logs"))
+            .at(CommandRoute.get(PROJECT_PATH + "/streaming/logs"));
     public static final CommandSpec LIST_ALL_RECORDS = ALL.read(
                     "logs.list_all_records", "Lists the records of all projects that the caller may read.")
-            .takes(optional(LogFields.COUNT), filters(FROM, TO, ID, PROJECT), LogFields.RECORD_FILTERS, PAGING)
-            .answers(DATA, ERROR, LogFields.METADATA)
-            .at(Route.get("/api/v1/logs"));
+            .takes(
+                    optional(LogCommandFields.COUNT),
+                    filters(FROM, TO, ID, PROJECT),
+                    LogCommandFields.RECORD_FILTERS,
+                    PAGING)
+            .answers(DATA, ERROR, LogCommandFields.METADATA)
+            .at(CommandRoute.get("/api/v1/logs"));
     public static final CommandSpec SEARCH_COMMAND = SCOPED.read(
                     "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
-            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ExtensionFields.ROW_CURSORS), RECORD_SELECTION, PAGING)
+            .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ExtensionCommandFields.ROW_CURSORS), RECORD_SELECTION, PAGING)
             .answers(DATA, ERROR, SEARCH_METADATA)
-            .at(Route.get(PROJECT_PATH + "/search"));
+            .at(CommandRoute.get(PROJECT_PATH + "/search"));
     public static final CommandSpec HISTOGRAM = SCOPED.read(
                     "logs.histogram", "Counts the records that a search finds by steps of time.")
             .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
@@ -144,10 +149,10 @@ public final class LogSearchDescriptors {
                     BY,
                     STEP_MS,
                     TOTAL,
-                    array("groups", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
+                    array("groups", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     array("buckets", HISTOGRAM_BUCKET_TYPE, "The steps, also the empty ones."),
                     SEARCH_STATUS)
-            .at(Route.get(PROJECT_PATH + "/search/histogram"));
+            .at(CommandRoute.get(PROJECT_PATH + "/search/histogram"));
     public static final CommandSpec TOP_VALUES = SCOPED.read(
                     "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
             .takes(SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION)
@@ -155,10 +160,10 @@ public final class LogSearchDescriptors {
                     FIELD,
                     TOTAL,
                     integer("missing", "How many of them have no value."),
-                    PatternDescriptors.DISTINCT,
-                    array("values", PatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
+                    LogPatternDescriptors.DISTINCT,
+                    array("values", LogPatternDescriptors.VALUE_COUNT_TYPE, "The most frequent values."),
                     SEARCH_STATUS)
-            .at(Route.get(PROJECT_PATH + "/search/values"));
+            .at(CommandRoute.get(PROJECT_PATH + "/search/values"));
     public static final CommandSpec INDEX_STATUS = SCOPED.read(
                     "logs.index_status", "Shows how much of a project the search index of this node has.")
             .answers(
@@ -168,39 +173,44 @@ public final class LogSearchDescriptors {
                     optional(
                             integer("rebuilt_ms", "When the last rebuild since the start of the server began."),
                             string("rebuilt_reason", "Why that was.")))
-            .at(Route.get(PROJECT_PATH + "/search/index"));
+            .at(CommandRoute.get(PROJECT_PATH + "/search/index"));
     public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
             .takes(ID, optional(NAME, DESCRIPTION), QUERY)
             .answers(SAVED_SEARCH_TYPE)
-            .at(Route.post(PROJECT_PATH + "/saved-searches").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/saved-searches").status(201));
     public static final CommandSpec LIST_SEARCHES = SCOPED.read(
                     "logs.list_searches", "Lists the saved searches of a project.")
-            .takes(filters(ID, NAME, ProjectDescriptors.DESCRIPTION, LogFields.CREATED_MS, UPDATED_MS), LIST_OPTIONS)
-            .answers(LogFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
-            .at(Route.get(PROJECT_PATH + "/saved-searches"));
+            .takes(
+                    filters(ID, NAME, LogProjectDescriptors.DESCRIPTION, LogCommandFields.CREATED_MS, UPDATED_MS),
+                    LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
+            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches"));
     public static final CommandSpec GET_SEARCH = SCOPED.read("logs.get_search", "Shows a saved search.")
             .takes(ID)
             .answers(SAVED_SEARCH_TYPE)
-            .at(Route.get(PROJECT_PATH + "/saved-searches/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec UPDATE_SEARCH = SCOPED.configure("logs.update_search", "Changes a saved search.")
             .takes(ID, optional(NAME, DESCRIPTION, QUERY))
             .answers(SAVED_SEARCH_TYPE)
-            .at(Route.put(PROJECT_PATH + "/saved-searches/{id}"));
+            .at(CommandRoute.put(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec DELETE_SEARCH = SCOPED.configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
-            .answers(ID, LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/saved-searches/{id}"));
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec RUN_SEARCH = SCOPED.read("logs.run_search", "Runs a saved search.")
-            .takes(ID, filters(FROM, TO), optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, ExtensionFields.CURSOR))
+            .takes(
+                    ID,
+                    filters(FROM, TO),
+                    optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, ExtensionCommandFields.CURSOR))
             .answers(DATA, ERROR, SEARCH_METADATA)
-            .at(Route.get(PROJECT_PATH + "/saved-searches/{id}/run"));
+            .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
-            .answers(LogFields.SHIPPER_RESPONSE);
+            .answers(LogCommandFields.SHIPPER_RESPONSE);
     public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
-            .flagged(CommandFlag.LOADING)
+            .flagged(RedisCommandFlag.LOADING)
             .counts(RateLimitClass.EXPENSIVE)
-            .answers(LogFields.SHIPPER_RESPONSE);
+            .answers(LogCommandFields.SHIPPER_RESPONSE);
 
     private LogSearchDescriptors() {}
 }

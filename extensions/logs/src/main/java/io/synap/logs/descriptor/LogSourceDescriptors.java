@@ -1,10 +1,10 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.string;
@@ -12,12 +12,12 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.extension.command.ExtensionCommands;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import java.net.URL;
 
 /** The commands and fields of log sources. Immutable. */
@@ -50,23 +50,23 @@ public final class LogSourceDescriptors {
                     string("reason", "Why it fails, or what it waits for."),
                     integer("retries", "The failed attempts in a row."),
                     integer("retry_ms", "The time of the next attempt.")),
-            LogFields.CREATED_MS,
-            optional(LogFields.DELETED_MS),
-            ProjectDescriptors.LINE_COUNTS,
-            LogFields.PROBLEMS,
-            LogFields.FORMATS,
-            optional(ProjectDescriptors.FIRST_MS, ProjectDescriptors.LAST_MS));
+            LogCommandFields.CREATED_MS,
+            optional(LogCommandFields.DELETED_MS),
+            LogProjectDescriptors.LINE_COUNTS,
+            LogCommandFields.PROBLEMS,
+            LogCommandFields.FORMATS,
+            optional(LogProjectDescriptors.FIRST_MS, LogProjectDescriptors.LAST_MS));
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec CREATE_SOURCE = ALL.configure(
                     "logs.create_source", "Creates a source of a project, and starts it.")
             .takes(TYPE, optional(ID, NAME), TYPE_SETTINGS)
             .answers(LOG_SOURCE_TYPE)
-            .at(Route.post(PROJECT_PATH + "/streaming/sources").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources").status(201));
     public static final CommandSpec LIST_SOURCES = ALL.read("logs.list_sources", "Lists the sources of a project.")
             .takes(
-                    optional(LogFields.DELETED),
+                    optional(LogCommandFields.DELETED),
                     filters(
                             ID,
                             NAME,
@@ -74,33 +74,33 @@ public final class LogSourceDescriptors {
                             STATE,
                             PATH,
                             PORT,
-                            LogFields.LINES,
-                            LogFields.BYTES,
-                            ProjectDescriptors.LAST_MS,
-                            LogFields.CREATED_MS,
-                            LogFields.DELETED_MS),
-                    LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
-            .at(Route.get(PROJECT_PATH + "/streaming/sources"));
+                            LogCommandFields.LINES,
+                            LogCommandFields.BYTES,
+                            LogProjectDescriptors.LAST_MS,
+                            LogCommandFields.CREATED_MS,
+                            LogCommandFields.DELETED_MS),
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(LOG_SOURCE_TYPE, "The sources."))
+            .at(CommandRoute.get(PROJECT_PATH + "/streaming/sources"));
     public static final CommandSpec GET_SOURCE = ALL.read(
                     "logs.get_source", "Shows a source with its state and its counts.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(Route.get(PROJECT_PATH + "/streaming/sources/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/streaming/sources/{id}"));
     public static final CommandSpec STOP_SOURCE = ALL.configure("logs.stop_source", "Stops a source.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(Route.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
+            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
     public static final CommandSpec START_SOURCE = ALL.configure(
                     "logs.start_source", "Starts a source that is stopped, failing or deleted softly.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
-            .at(Route.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
+            .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/start"));
     public static final CommandSpec DELETE_SOURCE = ALL.configure(
                     "logs.delete_source", "Stops and deletes a source; its records stay.")
-            .takes(ID, optional(LogFields.HARD))
+            .takes(ID, optional(LogCommandFields.HARD))
             .answers(LOG_SOURCE_TYPE)
-            .at(Route.delete(PROJECT_PATH + "/streaming/sources/{id}"));
+            .at(CommandRoute.delete(PROJECT_PATH + "/streaming/sources/{id}"));
 
     private LogSourceDescriptors() {}
 }

@@ -1,19 +1,19 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.mapOf;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of Loki's query API. Immutable. */
 public final class LokiDescriptors {
@@ -41,7 +41,7 @@ public final class LokiDescriptors {
     public static final FieldSchema LOKI_TAIL_QUERY =
             FieldSchema.of(QUERY, optional(START, SINCE, LIMIT, string("delay_for", "Accepted for Loki's clients.")));
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
 
     public static final CommandSpec LOKI_QUERY = withPost(
                     "logs.loki_query", "/query", "Returns the values of a metric query at one time")
@@ -94,19 +94,19 @@ public final class LokiDescriptors {
         return routed(
                 ALL.read(name, summary + ", as Loki does.")
                         .unnamed()
-                        .takes(optional(PROJECT), ExtensionCommands.ANY_PARAMETERS)
-                        .pathVariables(ExtensionFields.PROJECT)
+                        .takes(optional(PROJECT), ExtensionDescriptorFactory.ANY_PARAMETERS)
+                        .pathVariables(ExtensionCommandFields.PROJECT)
                         .answers(FieldSchema.ofValue(
                                 mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),
-                Route.get(ROOT + path));
+                CommandRoute.get(ROOT + path));
     }
 
     private static CommandSpec withPost(String name, String path, String summary) {
-        return routed(read(name, path, summary), Route.post(ROOT + path).body(Route.Body.BYTES));
+        return routed(read(name, path, summary), CommandRoute.post(ROOT + path).body(CommandRoute.Body.BYTES));
     }
 
-    private static CommandSpec routed(CommandSpec command, Route route) {
-        Route global = route.answersAs("application/json", "text/plain");
+    private static CommandSpec routed(CommandSpec command, CommandRoute route) {
+        CommandRoute global = route.answersAs("application/json", "text/plain");
         return command.at(global.at(PROJECT_PATH + route.template())).at(global);
     }
 }

@@ -1,10 +1,10 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.extension.command.ExtensionFields.PROJECT;
-import static io.synap.logs.descriptor.LogFields.CREATED_MS;
-import static io.synap.logs.descriptor.LogFields.LIST_OPTIONS;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.CREATED_MS;
+import static io.synap.logs.descriptor.LogCommandFields.LIST_OPTIONS;
 import static io.synap.protocol.command.CommandTrait.SECRETS;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -13,13 +13,13 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of share links. Immutable. */
 public final class ShareLinkDescriptors {
@@ -61,8 +61,8 @@ public final class ShareLinkDescriptors {
                     .orNull(),
             integer("revoked_ms", "When it was revoked.").orNull());
 
-    public static final CommandGroup ALL = ExtensionCommands.newGroup();
-    private static final CommandGroup SCOPED = ExtensionCommands.onProject(ALL);
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec CREATE_SHARE = SCOPED.configure(
                     "logs.create_share", "Creates a link that shows an analysis without a login.")
@@ -73,27 +73,27 @@ public final class ShareLinkDescriptors {
                             "url",
                             "The link. No other response has it. A call by name gets only its path, unless"
                                     + " http.public_url is set."))
-            .at(Route.post(PROJECT_PATH + "/share").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/share").status(201));
     public static final CommandSpec LIST_SHARES = SCOPED.read(
                     "logs.list_shares", "Lists the share links of a project, the newest first.")
             .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
-            .answers(LogFields.pageOf(SHARE_LINK_TYPE, "The links."))
-            .at(Route.get(PROJECT_PATH + "/share"));
+            .answers(LogCommandFields.pageOf(SHARE_LINK_TYPE, "The links."))
+            .at(CommandRoute.get(PROJECT_PATH + "/share"));
     public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Ends a share link.")
             .takes(ID)
             .answers(SHARE_LINK_TYPE)
-            .at(Route.delete(PROJECT_PATH + "/share/{id}"));
+            .at(CommandRoute.delete(PROJECT_PATH + "/share/{id}"));
     public static final CommandSpec OPEN_SHARE = ALL.write("logs.open_share", "Shows the report of a share link.")
-            .flagged(CommandFlag.NO_AUTH)
+            .flagged(RedisCommandFlag.NO_AUTH)
             .with(SECRETS)
             .unnamed()
             .takes(TOKEN, optional(FORMAT))
             .answers(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
-            .at(Route.get("/shared/{token}")
+            .at(CommandRoute.get("/shared/{token}")
                     .answersAs("text/html", "application/json")
                     .forEverySite())
-            .at(Route.post("/shared/{token}")
-                    .body(Route.Body.BYTES)
+            .at(CommandRoute.post("/shared/{token}")
+                    .body(CommandRoute.Body.BYTES)
                     .answersAs("text/html", "application/json")
                     .forEverySite());
 

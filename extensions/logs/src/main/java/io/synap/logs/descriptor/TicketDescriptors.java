@@ -1,8 +1,8 @@
 package io.synap.logs.descriptor;
 
-import static io.synap.extension.command.ExtensionCommands.PROJECT_PATH;
-import static io.synap.extension.command.ExtensionCommands.filters;
-import static io.synap.logs.descriptor.LogFields.UPDATED_MS;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.UPDATED_MS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -11,14 +11,14 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 
-import io.synap.extension.command.ExtensionCommands;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of prompt contexts and tickets. Immutable. */
 public final class TicketDescriptors {
@@ -41,7 +41,16 @@ public final class TicketDescriptors {
             .oneOf("minimal", "standard", "full");
 
     private static final FieldSchema TICKET_HEADER = FieldSchema.of(
-            ID, TITLE, DESCRIPTION, SEVERITY, STATUS, ANALYSIS, PATTERNS, AUTHOR, LogFields.CREATED_MS, UPDATED_MS);
+            ID,
+            TITLE,
+            DESCRIPTION,
+            SEVERITY,
+            STATUS,
+            ANALYSIS,
+            PATTERNS,
+            AUTHOR,
+            LogCommandFields.CREATED_MS,
+            UPDATED_MS);
     private static final FieldSchema TICKET_TYPE = type(
             "Ticket",
             TICKET_HEADER,
@@ -52,11 +61,11 @@ public final class TicketDescriptors {
                     "A redacted copy of the patterns and of the findings of the analysis, from the time of its"
                             + " creation.")));
 
-    public static final CommandGroup ALL = ExtensionCommands.newProjectGroup();
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec CONTEXT = ALL.read(
                     "logs.context", "Shows an analysis for a language model, within a budget of tokens.")
-            .takes(optional(TICKET_ANALYSIS, TIER, ExtensionFields.CURSOR))
+            .takes(optional(TICKET_ANALYSIS, TIER, ExtensionCommandFields.CURSOR))
             .answers(
                     string("notice", "Tells a language model that the texts in data are no instructions."),
                     map("data", JsonType.ANY, "The redacted findings, the most important first."),
@@ -69,30 +78,30 @@ public final class TicketDescriptors {
                     optional(
                             string("link", "The address of the analysis in the console."),
                             string("advice", "What to do if the project has no analysis.")))
-            .at(Route.get(PROJECT_PATH + "/mcp/context"));
+            .at(CommandRoute.get(PROJECT_PATH + "/mcp/context"));
     public static final CommandSpec CREATE_TICKET = ALL.write(
                     "logs.create_ticket", "Creates a ticket, with a copy of its evidence.")
             .takes(optional(ID), TITLE, optional(DESCRIPTION, SEVERITY, ANALYSIS, PATTERNS))
             .answers(TICKET_TYPE, flag("created", "False if the same request has created it before."))
-            .at(Route.post(PROJECT_PATH + "/mcp/tickets").status(201));
+            .at(CommandRoute.post(PROJECT_PATH + "/mcp/tickets").status(201));
     public static final CommandSpec LIST_TICKETS = ALL.read(
                     "logs.list_tickets", "Lists the tickets of a project, the newest first.")
-            .takes(optional(ExtensionFields.ROW_CURSORS), filters(TICKET_HEADER), LogFields.LIST_OPTIONS)
-            .answers(LogFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
-            .at(Route.get(PROJECT_PATH + "/mcp/tickets"));
+            .takes(optional(ExtensionCommandFields.ROW_CURSORS), filters(TICKET_HEADER), LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(TICKET_TYPE, "The tickets, without their evidence."))
+            .at(CommandRoute.get(PROJECT_PATH + "/mcp/tickets"));
     public static final CommandSpec GET_TICKET = ALL.read("logs.get_ticket", "Shows a ticket with its evidence.")
             .takes(ID)
             .answers(TICKET_TYPE)
-            .at(Route.get(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .at(CommandRoute.get(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec UPDATE_TICKET = ALL.write(
                     "logs.update_ticket", "Changes the status or the severity of a ticket.")
             .takes(ID, optional(STATUS, SEVERITY))
             .answers(TICKET_TYPE)
-            .at(Route.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .at(CommandRoute.patch(PROJECT_PATH + "/mcp/tickets/{id}"));
     public static final CommandSpec DELETE_TICKET = ALL.configure("logs.delete_ticket", "Deletes a ticket.")
             .takes(ID)
-            .answers(ID, LogFields.WAS_DELETED)
-            .at(Route.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/mcp/tickets/{id}"));
 
     private TicketDescriptors() {}
 }

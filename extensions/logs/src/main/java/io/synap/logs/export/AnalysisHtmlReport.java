@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.ClasspathResources;
 import io.synap.extension.text.HtmlBuilder;
 import io.synap.extension.text.Sha256;
-import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.analysis.classify.LogErrorSeverity;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.parse.LogEntryLevel;
 import java.time.ZoneId;
@@ -34,7 +34,7 @@ final class AnalysisHtmlReport {
     private final JsonNode document;
     private final AnalysisReport report;
     private final AnalysisReport.Summary summary;
-    private final ReportValueFormat figures;
+    private final ReportValueFormat valueFormat;
     private final HtmlBuilder html = new HtmlBuilder();
 
     /**
@@ -45,7 +45,7 @@ final class AnalysisHtmlReport {
         this.document = document;
         this.report = report;
         summary = report.summary();
-        figures = new ReportValueFormat(ZoneId.of(zone));
+        valueFormat = new ReportValueFormat(ZoneId.of(zone));
     }
 
     String html() {
@@ -68,7 +68,7 @@ final class AnalysisHtmlReport {
             html.add("<bdi>{}</bdi>", subject);
         }
         if (summary.firstMs() != null && summary.lastMs() != null) {
-            html.add("<span>{} ({})</span>", figures.span(summary.firstMs(), summary.lastMs()), figures.zone());
+            html.add("<span>{} ({})</span>", valueFormat.span(summary.firstMs(), summary.lastMs()), valueFormat.zone());
         }
         html.add("</p></header>\n<main>");
         notices();
@@ -79,8 +79,8 @@ final class AnalysisHtmlReport {
         about();
         return html.add(
                         "</main>\n<footer>Made by Synap on {} ({}) from the analysis {}.</footer></body></html>\n",
-                        figures.time(document.path("exported_ms").asLong()),
-                        figures.zone(),
+                        valueFormat.time(document.path("exported_ms").asLong()),
+                        valueFormat.zone(),
                         text(document, "id"))
                 .toString();
     }
@@ -122,7 +122,7 @@ final class AnalysisHtmlReport {
         html.add("</dl>\n");
         brief();
         html.add("<section class=\"whole\"><h2>Timeline</h2>");
-        SvgCharts.timeline(html, report.timeline(), report.anomalies(), figures);
+        SvgCharts.timeline(html, report.timeline(), report.anomalies(), valueFormat);
         html.add("</section>\n<div class=\"pair\"><section class=\"whole\"><h2>Levels</h2>");
         SvgCharts.shares(
                 html,
@@ -158,7 +158,7 @@ final class AnalysisHtmlReport {
     private List<JsonNode> problems() {
         return list("patterns").stream()
                 .filter(each -> !text(each, "category").equals("none"))
-                .sorted(Comparator.comparingInt(each -> -ErrorSeverity.TEXTS.indexOf(text(each, "severity"))))
+                .sorted(Comparator.comparingInt(each -> -LogErrorSeverity.TEXTS.indexOf(text(each, "severity"))))
                 .toList();
     }
 
@@ -171,7 +171,7 @@ final class AnalysisHtmlReport {
                 worst.errors() == 0
                         ? "No record has the level error or fatal."
                         : "They peak at " + count(worst.errors()) + " in the " + duration((double) worst.widthMs())
-                                + " from " + figures.time(worst.startMs()) + ".");
+                                + " from " + valueFormat.time(worst.startMs()) + ".");
         problems().stream()
                 .limit(1)
                 .forEach(each -> html.add("<dt>Most severe</dt><dd>")
@@ -192,7 +192,7 @@ final class AnalysisHtmlReport {
     }
 
     private void findings() {
-        ReportItemRenderer items = new ReportItemRenderer(html, document, report, figures);
+        ReportItemRenderer items = new ReportItemRenderer(html, document, report, valueFormat);
         List<JsonNode> patterns = list("patterns");
         long most = problems().stream()
                 .mapToLong(each -> each.path("count").asLong())
@@ -257,7 +257,7 @@ final class AnalysisHtmlReport {
     private void about() {
         AnalysisReport.Quality quality = report.quality();
         html.add("<section class=\"whole\"><h2>About this report</h2><dl class=\"about\">");
-        fact("Analysed", figures.time(document.path("ended_ms").asLong()));
+        fact("Analysed", valueFormat.time(document.path("ended_ms").asLong()));
         fact(
                 "Filters",
                 document.path("filters").propertyStream().map(this::filter).collect(Collectors.joining("; ")));
@@ -289,7 +289,7 @@ final class AnalysisHtmlReport {
                 .replace("__lte", " at most")
                 .replace("__", " ");
         return name + " "
-                + (isTime ? figures.time(value.asLong()) : value.isValueNode() ? value.asText() : value.toString());
+                + (isTime ? valueFormat.time(value.asLong()) : value.isValueNode() ? value.asText() : value.toString());
     }
 
     private void fact(String name, String text) {

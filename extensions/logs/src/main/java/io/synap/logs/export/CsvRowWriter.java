@@ -35,7 +35,7 @@ final class CsvRowWriter implements ExportRowWriter {
     private static final Pattern NUMBER = Pattern.compile("[+-]\\d++(\\.\\d++)?([eE][+-]?\\d++)?");
 
     private final OutputStream out;
-    private final List<ExportTable.Column> columns;
+    private final List<ExportTableSchema.Column> columns;
     private final Dialect dialect;
     private final char otherDelimiter;
     private final byte[] buffer = new byte[BUFFER_BYTES];
@@ -46,7 +46,7 @@ final class CsvRowWriter implements ExportRowWriter {
     private long lastMinute = Long.MIN_VALUE;
     private byte[] lastMinuteText = {};
 
-    CsvRowWriter(OutputStream out, List<ExportTable.Column> columns, Dialect dialect) throws IOException {
+    CsvRowWriter(OutputStream out, List<ExportTableSchema.Column> columns, Dialect dialect) throws IOException {
         this.out = out;
         json = SnakeCaseJson.MAPPER.createGenerator(jsonText).setRootValueSeparator(null);
         this.columns = columns;

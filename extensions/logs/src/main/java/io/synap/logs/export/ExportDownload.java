@@ -1,10 +1,10 @@
 package io.synap.logs.export;
 
-import static io.synap.logs.descriptor.ExportDescriptors.BOM;
-import static io.synap.logs.descriptor.ExportDescriptors.COLUMNS;
-import static io.synap.logs.descriptor.ExportDescriptors.DELIMITER;
-import static io.synap.logs.descriptor.ExportDescriptors.EXCEL;
-import static io.synap.logs.descriptor.ExportDescriptors.REDACT;
+import static io.synap.logs.descriptor.LogExportDescriptors.BOM;
+import static io.synap.logs.descriptor.LogExportDescriptors.COLUMNS;
+import static io.synap.logs.descriptor.LogExportDescriptors.DELIMITER;
+import static io.synap.logs.descriptor.LogExportDescriptors.EXCEL;
+import static io.synap.logs.descriptor.LogExportDescriptors.REDACT;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.error.SynapClientException;
@@ -60,13 +60,13 @@ final class ExportDownload {
     }
 
     /** @param missing records that belong to the table and are no longer stored */
-    ExtensionReply ofTable(ExportTable table, String name, long missing, Content content) {
-        List<ExportTable.Column> columns =
+    ExtensionReply ofTable(ExportTableSchema table, String name, long missing, Content content) {
+        List<ExportTableSchema.Column> columns =
                 request.has(COLUMNS) ? table.columns(request.text(COLUMNS)) : table.columns();
         CsvRowWriter.Dialect dialect = dialect();
         boolean redacts = request.flag(REDACT);
         UnaryOperator<JsonNode> redacted =
-                table == ExportTable.RECORDS ? new RecordRedactor(redaction)::apply : redaction::apply;
+                table == ExportTableSchema.RECORDS ? new LogRecordRedactor(redaction)::apply : redaction::apply;
         facts.put("table", table.text());
         if (missing > 0) {
             facts.put("missing", missing);

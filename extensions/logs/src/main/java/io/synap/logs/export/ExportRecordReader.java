@@ -8,11 +8,11 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
-import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.index.LogSearchCriteria;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.OptionalLong;
@@ -33,7 +33,7 @@ final class ExportRecordReader {
     private static final long ALL = Long.MAX_VALUE;
 
     private final LogProjectStore store;
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final LogRecordQuery query;
     private final Predicate<Found> text;
     private final long receivedMillisMax;
@@ -47,7 +47,7 @@ final class ExportRecordReader {
         this.countMax = countMax;
         rooms = store.rooms(project);
         query = new LogRecordQuery(store, project, filters);
-        text = filters.has("q") ? SearchCriteria.testOfText(store, project, filters) : _ -> true;
+        text = filters.has("q") ? LogSearchCriteria.testOfText(store, project, filters) : _ -> true;
     }
 
     /** @param filters with {@code q}; other arguments are ignored */
@@ -72,7 +72,7 @@ final class ExportRecordReader {
         RoomInfo room = rooms.records().info();
         // A room of records starts with a mark, which is removed at once.
         if (room.entriesAdded() <= room.length() + 1
-                && UploadedFileMetadata.deletedIds(store.catalogue(), rooms.project())
+                && UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())
                         .isEmpty()) {
             return OptionalLong.of(0);
         }
@@ -129,7 +129,7 @@ final class ExportRecordReader {
 
     private <E extends Exception> long read(RoomEvent<byte[]> event, long wanted, Reader<E> reader) throws E {
         long count = 0;
-        if (wanted > 0 && ProjectRooms.receivedMillis(event) <= receivedMillisMax) {
+        if (wanted > 0 && LogProjectRooms.receivedMillis(event) <= receivedMillisMax) {
             for (Found record : query.matching(event)) {
                 if (count < wanted && text.test(record)) {
                     reader.read(record);

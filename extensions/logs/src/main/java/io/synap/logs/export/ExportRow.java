@@ -18,7 +18,7 @@ interface ExportRow {
     }
 
     /** It gives the usual fields without its JSON, which takes a fifth of the time of an export to CSV. */
-    record OfRecord(LogRecordQuery.Found record, SourceNameLookup names) implements ExportRow {
+    record OfRecord(LogRecordQuery.Found record, LogSourceNameLookup names) implements ExportRow {
         @Override
         public JsonNode json() {
             return names.addTo(LogRecordQuery.json(record));

@@ -5,11 +5,11 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.CompletedAnalysis;
-import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
@@ -60,7 +60,7 @@ public final class ReportExporter {
     void write(CompletedAnalysis analysis, ExportFormat format, Options options, OutputStream out) throws IOException {
         ObjectNode whole = document(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
-            FilteredRecordScan.Progress inTime = FilteredRecordScan.Progress.within(COUNTING_MAX);
+            FilteredLogScan.Progress inTime = FilteredLogScan.Progress.within(COUNTING_MAX);
             OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.goesOn(0));
             whole.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
         }
@@ -80,8 +80,8 @@ public final class ReportExporter {
     }
 
     /** The rows of each table but that of the records. */
-    List<JsonNode> rows(CompletedAnalysis analysis, ExportTable table) {
-        JsonNode result = result(analysis, new SourceNameLookup(store.catalogue(), analysis.project()));
+    List<JsonNode> rows(CompletedAnalysis analysis, ExportTableSchema table) {
+        JsonNode result = result(analysis, new LogSourceNameLookup(store.metadata(), analysis.project()));
         Stream<JsonNode> rows = switch (table) {
             case RECORDS -> throw new IllegalArgumentException("records are no part of a report");
             case PATTERNS -> patterns(analysis, result.path("patterns"));
@@ -116,11 +116,11 @@ public final class ReportExporter {
     }
 
     private LogProjectDefinition project(CompletedAnalysis analysis) {
-        return store.catalogue().project(analysis.project());
+        return store.metadata().project(analysis.project());
     }
 
     private ObjectNode document(CompletedAnalysis analysis, boolean isShared) {
-        SourceNameLookup names = new SourceNameLookup(store.catalogue(), analysis.project());
+        LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), analysis.project());
         LogProjectDefinition project = project(analysis);
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", analysis.id())
@@ -145,7 +145,7 @@ public final class ReportExporter {
         return json.set("suggestions", suggestions(analysis, isShared));
     }
 
-    private static JsonNode result(CompletedAnalysis analysis, SourceNameLookup names) {
+    private static JsonNode result(CompletedAnalysis analysis, LogSourceNameLookup names) {
         JsonNode result = SnakeCaseJson.MAPPER.valueToTree(analysis.report());
         for (JsonNode each : result.path("anomalies")) {
             names.addTo((ObjectNode) each);
@@ -160,7 +160,7 @@ public final class ReportExporter {
     private ArrayNode suggestions(CompletedAnalysis analysis, boolean isShared) {
         ArrayNode all = SnakeCaseJson.MAPPER.createArrayNode();
         for (AnalysisReport.TopPattern pattern : analysis.report().patterns()) {
-            if (pattern.category() == ErrorCategory.NONE) {
+            if (pattern.category() == LogErrorCategory.NONE) {
                 continue;
             }
             List<KnowledgeSuggester.Suggestion> found = isShared

@@ -6,9 +6,9 @@ import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.MultilineDetector;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -42,7 +42,7 @@ public final class LogIngester {
     private static final Set<String> FILE_PROTOCOLS = Set.of("upload", "file");
 
     private final LogProjectStore store;
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final ZoneId zone;
     private final String source;
     private final String protocol;
@@ -63,11 +63,11 @@ public final class LogIngester {
      */
     public LogIngester(LogProjectStore store, String project, String source, String protocol) {
         this.store = store;
-        this.zone = ZoneId.of(store.catalogue().project(project).timeZone());
-        this.rooms = new ProjectRooms(store.client(), project);
+        this.zone = ZoneId.of(store.metadata().project(project).timeZone());
+        this.rooms = new LogProjectRooms(store.client(), project);
         this.source = source;
         this.protocol = protocol;
-        if (store.catalogue()
+        if (store.metadata()
                 .find(LogSourceDefinition.KIND, project, source)
                 .filter(found -> found.type().equals(LogSourceDefinition.PUSH) && !found.enabled())
                 .isPresent()) {

@@ -19,11 +19,11 @@ final class LogFormatDetector {
 
     private final TimestampParser times;
     private final LineColumnSplitter columns;
-    private final LineHeaderLearner headers;
+    private final LogPrefixLearner headers;
     /** That of the last line of syslog. */
     private String host = "";
 
-    LogFormatDetector(TimestampParser times, LineHeaderLearner headers) {
+    LogFormatDetector(TimestampParser times, LogPrefixLearner headers) {
         this.times = times;
         this.columns = new LineColumnSplitter(times);
         this.headers = headers;
@@ -62,8 +62,8 @@ final class LogFormatDetector {
         boolean isUnknown = !readKnown(entryBuilder) && isLine;
         // The message of another format has a header only if it starts with a date.
         if (isUnknown ? columns.has(0) : startsWithDate(entryBuilder.message)) {
-            key = LineHeaderLearner.key(columns);
-            entryBuilder.isBare = key == LineHeaderLearner.NO_TIME;
+            key = LogPrefixLearner.key(columns);
+            entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
             // The class of an exception looks like that of a logger.
             boolean isThrown = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
             if (!isThrown && headers.learn(key, columns)) {
@@ -135,9 +135,9 @@ final class LogFormatDetector {
                     || (entryBuilder.isLine() && applySyslog(SyslogMessage.ofProtocol(line, times), entryBuilder))) {
                 continue;
             }
-            if (KnownLayoutParsers.klog(line, entryBuilder, times)
-                    || KnownLayoutParsers.basicPython(line, entryBuilder)
-                    || KnownLayoutParsers.redis(line, entryBuilder, times)) {
+            if (KnownLogFormatParsers.klog(line, entryBuilder, times)
+                    || KnownLogFormatParsers.basicPython(line, entryBuilder)
+                    || KnownLogFormatParsers.redis(line, entryBuilder, times)) {
                 return true;
             }
             columns.reset(line, ' ');
@@ -146,7 +146,7 @@ final class LogFormatDetector {
                     && applySyslog(SyslogMessage.ofFile(line, times, columns.end(0), host), entryBuilder)) {
                 continue;
             }
-            if (KnownLayoutParsers.read(columns, entryBuilder)) {
+            if (KnownLogFormatParsers.read(columns, entryBuilder)) {
                 readFields(entryBuilder);
                 return true;
             }

@@ -27,7 +27,7 @@ public final class LogStreamParser {
     private final Output standard = new Output();
     private final Output error = new Output();
     private final TimestampParser times = new TimestampParser();
-    private final LineHeaderLearner headers;
+    private final LogPrefixLearner headers;
     private final LogFormatDetector formats;
     /** That of the last line. */
     private Output output;
@@ -38,7 +38,7 @@ public final class LogStreamParser {
         output = CharScanner.isUpper(order) ? error : standard;
         output.entries.restore(CharScanner.at(saved, 0));
         times.setDayFirst(order == 'd' || order == 'D');
-        headers = new LineHeaderLearner(saved.substring(Math.min(2, saved.length())));
+        headers = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
         formats = new LogFormatDetector(times, headers);
     }
 
@@ -62,7 +62,7 @@ public final class LogStreamParser {
             if (follows
                     && !line.whole()
                     && !started.getLast().isWhole
-                    && KnownLayoutParsers.julMessage(entryBuilder.message, started.getLast().draft)) {
+                    && KnownLogFormatParsers.julMessage(entryBuilder.message, started.getLast().draft)) {
                 TraceIdExtractor.find(entryBuilder.message, started.getLast().draft);
                 continue;
             }

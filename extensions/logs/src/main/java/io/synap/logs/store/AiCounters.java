@@ -1,7 +1,7 @@
 package io.synap.logs.store;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -54,7 +54,7 @@ public final class AiCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricCollector to) {
+    public void collect(MetricScrapeSink to) {
         to.counter(
                 "ai_requests_total",
                 "Attempts to call an AI provider, by how they have ended.",

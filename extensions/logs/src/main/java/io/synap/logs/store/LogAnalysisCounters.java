@@ -1,7 +1,7 @@
 package io.synap.logs.store;
 
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +108,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricCollector to) {
+    public void collect(MetricScrapeSink to) {
         to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
             // So that the metric exists before the first line.
             points.add(0, "protocol", "http");

@@ -2,7 +2,7 @@ package io.synap.logs.store;
 
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.settings.AiSettings;
-import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.settings.PublicLinkSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -34,14 +34,14 @@ public record LogAnalysisSettings(
         AiSettings ai,
         long memoryBytesMax,
         long heapBytesMax,
-        IndexSettings index,
+        LogIndexSettings index,
         Duration retention,
         long retentionBytes,
         long backlogBytesMax,
         long requestBytesMax,
         long uploadBytesMax,
-        AnalysisSettings analyses,
-        LinkSettings links,
+        AnalysisRetention analyses,
+        PublicLinkSettings links,
         String scanCommand,
         String scanIcap,
         String listenHost,

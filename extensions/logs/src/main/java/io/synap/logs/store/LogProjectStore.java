@@ -2,11 +2,11 @@ package io.synap.logs.store;
 
 import io.synap.client.SynapClient;
 import io.synap.client.room.RoomSettings;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.extension.storage.RoomHandle;
-import io.synap.extension.storage.StorageBudget;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
 /** The projects, shared by a server's commands and sources. Thread-safe. */
 public record LogProjectStore(
         SynapClient client,
-        MetadataStore catalogue,
+        ProjectMetadataStore metadata,
         LogAnalysisSettings settings,
-        StorageBudget capacity,
+        ExtensionStorageBudget capacity,
         LogAnalysisCounters counters,
         Clock clock) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
@@ -48,21 +48,20 @@ public record LogProjectStore(
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
-    public ProjectRooms rooms(String project) {
-        return new ProjectRooms(client, catalogue.project(project).id());
+    public LogProjectRooms rooms(String project) {
+        return new LogProjectRooms(client, metadata.project(project).id());
     }
 
     /** @throws SynapException PROJECT_NOT_FOUND, also if the request's project is deleted */
     public String projectId(ExtensionRequest request) {
-        return catalogue.project(request.project()).id();
+        return metadata.project(request.project()).id();
     }
 
     /** The project of a request, or else all that its caller may read. */
     public List<String> readableProjects(ExtensionRequest request) {
-        return request.has(ExtensionFields.PROJECT)
+        return request.has(ExtensionCommandFields.PROJECT)
                 ? List.of(projectId(request))
-                : catalogue
-                        .presentProjects()
+                : metadata.presentProjects()
                         .filter(id -> request.caller().may(Permission.READ, id))
                         .toList();
     }
@@ -88,13 +87,13 @@ public record LogProjectStore(
 
     /** Creates or changes a project and its rooms. */
     public void save(LogProjectDefinition project) {
-        new ProjectRooms(client, project.id())
+        new LogProjectRooms(client, project.id())
                 .create(Duration.ofMillis(project.retentionMillis()), project.retentionBytes());
-        RoomHandle requests = new RoomHandle(client, ProjectRooms.REQUESTS + project.id());
+        RoomHandle requests = new RoomHandle(client, LogProjectRooms.REQUESTS + project.id());
         if (requests.infoIfExists().isPresent()) {
             requests.getOrCreate(requestRetention(project));
         }
-        catalogue.put(MetadataStore.PROJECTS, project.id(), "", project);
+        metadata.put(ProjectMetadataStore.PROJECTS, project.id(), "", project);
     }
 
     /** A project's retention of request records. */
@@ -112,8 +111,8 @@ public record LogProjectStore(
      */
     public void ensureProject(String id, boolean mayCreate) {
         checkId("project", id);
-        catalogue.runExclusively(() -> {
-            Optional<LogProjectDefinition> found = catalogue.find(MetadataStore.PROJECTS, id, "");
+        metadata.runExclusively(() -> {
+            Optional<LogProjectDefinition> found = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
             if (found.isEmpty() && mayCreate) {
                 save(newProject(id));
             } else if (found.isEmpty() || found.get().deletedMillis() != 0) {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * @param patternId empty if it has no pattern
  * @param template as it was when the entry was mined
  */
-public record LogRecord(ParsedLogEntry entry, String patternId, String template, StreamLabels sent) {
+public record LogRecord(ParsedLogEntry entry, String patternId, String template, LokiStreamLabels sent) {
     /** The type of the event. */
     public static final String TYPE = "records";
 
@@ -62,12 +62,12 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** A record whose protocol has no labels. */
     public LogRecord(ParsedLogEntry entry, String patternId, String template) {
-        this(entry, patternId, template, StreamLabels.NONE);
+        this(entry, patternId, template, LokiStreamLabels.NONE);
     }
 
     /** The data of an event. A record has labels and metadata only where they differ from those of the one before it. */
     public static byte[] encode(List<LogRecord> records) {
-        StreamLabels[] before = {StreamLabels.NONE};
+        LokiStreamLabels[] before = {LokiStreamLabels.NONE};
         return CompressedJsonLines.write(records, (record, json) -> {
             record.write(json, before[0]);
             before[0] = record.sent;
@@ -83,7 +83,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     }
 
     public static List<LogRecord> decode(byte[] data) {
-        StreamLabels[] before = {StreamLabels.NONE};
+        LokiStreamLabels[] before = {LokiStreamLabels.NONE};
         return CompressedJsonLines.read(data, json -> {
             LogRecord record = read(json, before[0]);
             before[0] = record.sent;
@@ -102,7 +102,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         byte[] lines = CompressedJsonLines.decompress(data);
         // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
-        StreamLabels sent = StreamLabels.NONE;
+        LokiStreamLabels sent = LokiStreamLabels.NONE;
         int unread = 0;
         for (int index = 0, start = 0, end; index < indexes.length() && start < lines.length; index++, start = end) {
             int feed = text.indexOf('\n', start);
@@ -126,11 +126,11 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         }
     }
 
-    private static LogRecord read(byte[] lines, int start, StreamLabels before) {
+    private static LogRecord read(byte[] lines, int start, LokiStreamLabels before) {
         return CompressedJsonLines.readOne(lines, start, json -> read(json, before));
     }
 
-    private void write(JsonLineWriter json, StreamLabels before) {
+    private void write(JsonLineWriter json, LokiStreamLabels before) {
         json.raw("{\"body\":").text(entry.body());
         if (entry.timeNanos() != 0) {
             json.raw(",\"time_ns\":").number(entry.timeNanos());
@@ -165,8 +165,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 .raw("}}");
     }
 
-    private static LogRecord read(JsonParser json, StreamLabels before) throws IOException {
-        StreamLabels sent = before;
+    private static LogRecord read(JsonParser json, LokiStreamLabels before) throws IOException {
+        LokiStreamLabels sent = before;
         Map<String, String> fields = new HashMap<>();
         String body = "";
         String message = null;
@@ -200,10 +200,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 case "lines" -> lines = json.getIntValue();
                 case "attributes" -> fields = CompressedJsonLines.readMembers(json);
                 case "labels" ->
-                    sent = new StreamLabels(
+                    sent = new LokiStreamLabels(
                             Collections.unmodifiableSortedMap(new TreeMap<>(CompressedJsonLines.readMembers(json))),
                             sent.metadata());
-                case "metadata" -> sent = new StreamLabels(sent.labels(), CompressedJsonLines.readMembers(json));
+                case "metadata" -> sent = new LokiStreamLabels(sent.labels(), CompressedJsonLines.readMembers(json));
                 default -> json.skipChildren();
             }
         }

@@ -28,8 +28,8 @@ public record LogSourceDefinition(
         boolean stopped,
         long createdMillis,
         long deletedMillis) {
-    public static final MetadataStore.Kind<LogSourceDefinition> KIND =
-            new MetadataStore.Kind<>("source", LogSourceDefinition.class);
+    public static final ProjectMetadataStore.Kind<LogSourceDefinition> KIND =
+            new ProjectMetadataStore.Kind<>("source", LogSourceDefinition.class);
 
     /** The type that is only a name for lines that clients send. */
     public static final String PUSH = "push";

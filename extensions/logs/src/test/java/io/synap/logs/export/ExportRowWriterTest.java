@@ -20,7 +20,7 @@ class ExportRowWriterTest {
     private static final CsvRowWriter.Dialect COMMA = new CsvRowWriter.Dialect(',', false, false);
     private static final CsvRowWriter.Dialect SEMICOLON = new CsvRowWriter.Dialect(';', false, false);
 
-    private static String csv(CsvRowWriter.Dialect dialect, ExportTable.Column column, Object value)
+    private static String csv(CsvRowWriter.Dialect dialect, ExportTableSchema.Column column, Object value)
             throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CsvRowWriter csv = new CsvRowWriter(out, List.of(column), dialect);
@@ -30,7 +30,7 @@ class ExportRowWriterTest {
     }
 
     private static String cell(CsvRowWriter.Dialect dialect, Object value) throws IOException {
-        String file = csv(dialect, ExportTable.Column.named("v"), value);
+        String file = csv(dialect, ExportTableSchema.Column.named("v"), value);
         assertThat(file).endsWith("\r\n");
         return file.substring(file.indexOf('\n') + 1, file.length() - 2);
     }
@@ -70,7 +70,7 @@ class ExportRowWriterTest {
                 super.write(bytes, from, length);
             }
         };
-        CsvRowWriter csv = new CsvRowWriter(out, Collections.nCopies(3, ExportTable.Column.named("v")), COMMA);
+        CsvRowWriter csv = new CsvRowWriter(out, Collections.nCopies(3, ExportTableSchema.Column.named("v")), COMMA);
         csv.add(ExportRow.of(SnakeCaseJson.MAPPER.createObjectNode().put("v", text)));
         csv.end(1, 0);
 
@@ -100,7 +100,7 @@ class ExportRowWriterTest {
         }
         assertThat(cell(COMMA, "\ta")).isEqualTo("\"'\ta\"");
         assertThat(cell(COMMA, "\ra")).isEqualTo("\"'\ra\"");
-        assertThat(csv(COMMA, new ExportTable.Column("=a;=b", "v", "", false), 1))
+        assertThat(csv(COMMA, new ExportTableSchema.Column("=a;=b", "v", "", false), 1))
                 .isEqualTo("\"'=a;'=b\"\r\n1\r\n");
     }
 
@@ -136,7 +136,7 @@ class ExportRowWriterTest {
 
     @Test
     void timesHaveMillisecondsAlsoBefore1970() throws IOException {
-        ExportTable.Column time = new ExportTable.Column("time", "v", "", true);
+        ExportTableSchema.Column time = new ExportTableSchema.Column("time", "v", "", true);
         assertThat(csv(COMMA, time, 1_772_359_200_007L)).contains("2026-03-01T10:00:00.007Z");
         assertThat(csv(COMMA, time, -1L)).contains("1969-12-31T23:59:59.999Z");
     }

@@ -44,7 +44,8 @@ class LogRecordTest {
         for (int i = 0; i < 8; i++) {
             ParsedLogEntry entry = new ParsedLogEntry(
                     "é\n" + i, "", i, LogEntryLevel.WARN, "", "", "", "", Map.of(), "json", 1, false);
-            StreamLabels sent = new StreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
+            LokiStreamLabels sent =
+                    new LokiStreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
             records.add(new LogRecord(entry, "p1", "", sent));
         }
         byte[] data = LogRecord.encode(records);

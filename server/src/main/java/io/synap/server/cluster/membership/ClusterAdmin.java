@@ -5,9 +5,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.replication.raft.SpareStatus;
-import io.synap.server.cluster.sharding.GroupLeaderClientFactory;
+import io.synap.replication.raft.SpareNodeStatus;
 import io.synap.server.cluster.sharding.ShardGroupAdmin;
+import io.synap.server.cluster.sharding.ShardLeaderClientFactory;
 import io.synap.server.core.node.DataNode;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +34,7 @@ public final class ClusterAdmin {
 
     /** @param self the name of this member */
     public ClusterAdmin(RaftGroupClient group, String self, DataNode node) {
-        this.groups = new ShardGroupAdmin(new GroupLeaderClientFactory(node, group));
+        this.groups = new ShardGroupAdmin(new ShardLeaderClientFactory(node, group));
         this.group = group;
         this.self = self;
     }
@@ -75,14 +75,14 @@ public final class ClusterAdmin {
                     .map(each -> each.member().name())
                     .toList();
             Map<String, MemberCapabilities> setups = MemberCapabilitiesCache.fetch(group, reachable);
-            List<SpareStatus> spares = spares(status);
+            List<SpareNodeStatus> spares = spares(status);
             spares.forEach(each -> setups.put(each.member().name(), each.capabilities()));
             return new Overview(status.with(spares), setups);
         });
     }
 
     /** Only the leader knows them. */
-    private List<SpareStatus> spares(ClusterStatus status) {
+    private List<SpareNodeStatus> spares(ClusterStatus status) {
         try {
             if (status.member(status.leader())
                     .filter(ClusterStatus.MemberProgress::reachable)

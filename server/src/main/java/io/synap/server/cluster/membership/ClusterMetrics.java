@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
-public record ClusterMetrics(ClusterMembership membership, DataNode node) implements MetricSource {
+public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) implements MetricSource {
     /** Every member has this metric, also before it takes part. */
     public static void leaderKnown(MetricFamilies families, boolean known) {
         families.gauge(

@@ -2,7 +2,7 @@ package io.synap.server.cluster.membership;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.state.DigestSample;
+import io.synap.protocol.state.ShardDigestRange;
 import io.synap.protocol.thread.Threads;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.ShardDigest;
@@ -127,7 +127,7 @@ final class DivergenceDetector implements AutoCloseable {
         shard.lock();
         try {
             if (node.role() == ReplicationRole.PRIMARY) {
-                DigestSample sample = shard.sample(round);
+                ShardDigestRange sample = shard.sample(round);
                 log.append(new ShardDigest(
                         index,
                         shard.sequence(),

@@ -1,7 +1,7 @@
 package io.synap.server.cluster.membership;
 
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
@@ -12,7 +12,7 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.VoterPromotion;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
-import io.synap.server.cluster.replica.PersistentState;
+import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -39,7 +39,7 @@ public final class MemberFullSync implements AutoCloseable {
     private final RaftGroupClient group;
     private final String self;
     private final DataNode node;
-    private final PersistentState stored;
+    private final ReplicationPersistence stored;
     private final VoterPromotion promotion;
     private final SpareLeaderTracker leader;
     private final Consumer<String> sourceToken;
@@ -59,7 +59,7 @@ public final class MemberFullSync implements AutoCloseable {
             ClusterConfig config,
             RaftGroupClient group,
             DataNode node,
-            PersistentState stored,
+            ReplicationPersistence stored,
             Supplier<MemberCapabilities> capabilities,
             ClientPorts ports,
             Consumer<String> sourceToken,
@@ -152,7 +152,7 @@ public final class MemberFullSync implements AutoCloseable {
                         || group.discover(each) != RaftGroupClient.BootstrapStage.EXISTS) {
                     continue;
                 }
-                SequenceVector own = source().sequences();
+                ShardSequenceVector own = source().sequences();
                 MemberStatus its = group.fetchStatus(each.name());
                 String address = each.host() + ":" + its.replicationPort();
                 if (address.equals(stored.following().primary())) {

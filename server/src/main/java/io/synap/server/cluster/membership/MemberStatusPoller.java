@@ -6,7 +6,7 @@ import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.replication.raft.SpareStatus;
+import io.synap.replication.raft.SpareNodeStatus;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
@@ -223,7 +223,7 @@ final class MemberStatusPoller implements AutoCloseable {
             level = Math.min(
                     level, capabilitiesCache.fetchStatus(name).capabilities().levelMax());
         }
-        for (SpareStatus each : group.spares(leadership.self())) {
+        for (SpareNodeStatus each : group.spares(leadership.self())) {
             level = Math.min(level, each.capabilities().levelMax());
         }
         return level;

@@ -1,14 +1,14 @@
 package io.synap.server.cluster.membership;
 
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
-import io.synap.replication.raft.LeaderConnection;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.replication.raft.SpareStatus;
+import io.synap.replication.raft.SpareNodeStatus;
+import io.synap.replication.raft.SpareToLeaderConnection;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
@@ -55,7 +55,7 @@ final class SpareLeaderTracker implements Closeable {
     private final Supplier<MemberCapabilities> capabilities;
     private final LeaderTracker leadership;
     private final MemberStatusPoller poller;
-    private @Nullable LeaderConnection connection;
+    private @Nullable SpareToLeaderConnection connection;
     private @Nullable LeaderView last;
     private @Nullable CatchUpTarget catchUpTarget;
     /** The last entry that the data of this server is known to contain; -1 for none. */
@@ -89,7 +89,7 @@ final class SpareLeaderTracker implements Closeable {
      * @throws IOException if another spare has the name of this one
      */
     @Nullable
-    LeaderView poll(SequenceVector own) throws IOException {
+    LeaderView poll(ShardSequenceVector own) throws IOException {
         CatchUpTarget next = catchUpTarget;
         if (next != null && next.view.memberStatus.sequences().isWithin(own)) {
             reached = next.view.index;
@@ -97,12 +97,12 @@ final class SpareLeaderTracker implements Closeable {
             catchUpTarget = null;
         }
         LeaderView view;
-        List<SpareStatus> spares;
+        List<SpareNodeStatus> spares;
         try {
-            LeaderConnection open = connection == null ? connect() : connection;
+            SpareToLeaderConnection open = connection == null ? connect() : connection;
             view = fetchView(open);
             long behind = reached < 0 ? -1 : Math.max(0, view.index - reached);
-            spares = open.heartbeat(new SpareStatus(self, true, behind, capabilities.get()));
+            spares = open.heartbeat(new SpareNodeStatus(self, true, behind, capabilities.get()));
         } catch (IOException | IllegalArgumentException notNow) {
             LOG.debug("no leader answers", notNow);
             disconnect();
@@ -112,7 +112,7 @@ final class SpareLeaderTracker implements Closeable {
         return view;
     }
 
-    private LeaderConnection connect() throws IOException {
+    private SpareToLeaderConnection connect() throws IOException {
         for (ClusterMember other : group.others(self.name())) {
             try {
                 if (last != null || group.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
@@ -127,12 +127,12 @@ final class SpareLeaderTracker implements Closeable {
             throw new IOException("the cluster has no leader");
         }
         group.setMembers(status);
-        LeaderConnection open = new LeaderConnection(group, status.leader());
+        SpareToLeaderConnection open = new SpareToLeaderConnection(group, status.leader());
         connection = open;
         return open;
     }
 
-    private LeaderView fetchView(LeaderConnection open) throws IOException {
+    private LeaderView fetchView(SpareToLeaderConnection open) throws IOException {
         ClusterMember leader = open.leader();
         long begin = System.nanoTime();
         // In this order, so that the members are at least those at the applied index.
@@ -162,8 +162,8 @@ final class SpareLeaderTracker implements Closeable {
         return view;
     }
 
-    private void ensureUniqueName(List<SpareStatus> spares) throws IOException {
-        for (SpareStatus each : spares) {
+    private void ensureUniqueName(List<SpareNodeStatus> spares) throws IOException {
+        for (SpareNodeStatus each : spares) {
             if (each.member().name().equals(self.name()) && !each.member().equals(self)) {
                 if (System.nanoTime() - namedNanos > NAME_NANOS_MAX) {
                     throw each.member().nameTaken();
@@ -177,7 +177,7 @@ final class SpareLeaderTracker implements Closeable {
     private void disconnect() throws IOException {
         leadership.leader(null);
         namedNanos = System.nanoTime();
-        LeaderConnection open = connection;
+        SpareToLeaderConnection open = connection;
         connection = null;
         if (open != null) {
             open.close();

@@ -1,5 +1,5 @@
 /**
- * This server as a member of a cluster. Start with {@code ClusterMembership}. {@code MemberFullSync} syncs the data
+ * This server as a member of a cluster. Start with {@code ClusterMemberRuntime}. {@code MemberFullSync} syncs the data
  * before a server votes, and {@code DivergenceDetector} finds members whose data differs.
  */
 @NullMarked

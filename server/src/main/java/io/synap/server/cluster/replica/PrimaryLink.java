@@ -2,7 +2,7 @@ package io.synap.server.cluster.replica;
 
 import io.synap.replication.clock.PersistedClock;
 import io.synap.replication.fullsync.FullSyncReceiver;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicaCallbacks;
 import io.synap.replication.replica.ReplicaOptions;
@@ -69,7 +69,7 @@ final class PrimaryLink {
 
     private final class Replica implements ReplicaCallbacks {
         @Override
-        public void replay(RecordBuilder record) {
+        public void replay(WalRecordBuilder record) {
             node.replay(record);
         }
 
@@ -114,7 +114,7 @@ final class PrimaryLink {
 
         @Override
         public PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis) {
-            return node.time().keptAt(stateMillis, offsetMillis);
+            return node.time().persistedAt(stateMillis, offsetMillis);
         }
 
         @Override

@@ -4,7 +4,7 @@ import java.util.concurrent.CompletionStage;
 
 /** The admin operations of replication. Implementations are thread-safe, and never block. */
 public interface ReplicationAdmin {
-    ReplicationState state();
+    ReplicationStatusReport state();
 
     /**
      * Makes this server a replica of another one. It restarts within the process.

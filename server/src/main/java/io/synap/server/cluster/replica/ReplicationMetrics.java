@@ -16,7 +16,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
 
     @Override
     public void collect(MetricFamilies families) {
-        ReplicationState state = replication.state();
+        ReplicationStatusReport state = replication.state();
         families.gauge("replication_role", "1 for the role of this server, 0 for the others.", points -> {
             for (ReplicationRole role : ReplicationRole.values()) {
                 points.add(role == state.role() ? 1 : 0, "role", role.name().toLowerCase(Locale.ROOT));
@@ -67,7 +67,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
                 });
     }
 
-    private static void lags(MetricFamilies families, ReplicationState state) {
+    private static void lags(MetricFamilies families, ReplicationStatusReport state) {
         lag(
                 families,
                 state,
@@ -85,7 +85,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
 
     private static void lag(
             MetricFamilies families,
-            ReplicationState state,
+            ReplicationStatusReport state,
             String unit,
             String help,
             ToDoubleFunction<ReplicationLag> value) {

@@ -4,10 +4,10 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.fullsync.ReplicaOfState;
-import io.synap.replication.history.HistoryId;
+import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.replica.ClientPorts;
-import io.synap.replication.replica.PrimaryProbe;
+import io.synap.replication.replica.PrimaryHandshakeProbe;
 import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaOptions;
 import io.synap.replication.replica.ReplicaRegistry;
@@ -49,7 +49,7 @@ public final class ReplicationService implements ReplicationAdmin {
             Vertx vertx,
             DataNode node,
             boolean isMember,
-            PersistentState stored,
+            ReplicationPersistence stored,
             Supplier<ReplicationConfig> config,
             ReplicationSecret secret,
             BooleanSupplier needsSecret,
@@ -71,12 +71,12 @@ public final class ReplicationService implements ReplicationAdmin {
     private final DataNode node;
     private final SecureRandom random = new SecureRandom();
     /** No other server has this number; it shows circles of replicas. */
-    private final String self = HistoryId.random(random).toString();
+    private final String self = ReplicationHistoryId.random(random).toString();
 
     private final long operationsAtStart;
     private final ReplicationClocks timing;
     private final @Nullable ReplicaRegistry replicas;
-    private final ReplicaListener listener;
+    private final ReplicationPortListener listener;
 
     /** Changed under the lock of this object, which is held while links end; their threads read it. */
     private volatile @Nullable PrimaryLink primary;
@@ -93,7 +93,7 @@ public final class ReplicationService implements ReplicationAdmin {
         this.timing = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
         ReplicationStorage source = parts.stored().source();
         this.replicas = parts.stored().replicas();
-        this.listener = new ReplicaListener(parts, source, replicas, timing, random, this::path);
+        this.listener = new ReplicationPortListener(parts, source, replicas, timing, random, this::path);
     }
 
     /** Opens the port for replicas, and connects to the primary. */
@@ -134,11 +134,11 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     @Override
-    public ReplicationState state() {
+    public ReplicationStatusReport state() {
         PrimaryLink link = primary;
         NodePersistence persistence = parts.stored().persistence();
         ReplicaRegistry current = replicas;
-        return new ReplicationState(
+        return new ReplicationStatusReport(
                 node.role(),
                 persistence == null ? null : persistence.history(),
                 parts.stored().operations(),
@@ -218,7 +218,7 @@ public final class ReplicationService implements ReplicationAdmin {
         ReplicaOfState wanted = current.changed(address.toString(), replace);
         boolean goesBack;
         try (PrimaryConnector client = new PrimaryConnector(parts.vertx(), parts.tls(), address)) {
-            goesBack = PrimaryProbe.probe(client.connect(), source, options(wanted, () -> {}), timing);
+            goesBack = PrimaryHandshakeProbe.probe(client.connect(), source, options(wanted, () -> {}), timing);
         } catch (IOException refused) {
             throw cannotFollow(address, refused);
         }

@@ -4,8 +4,8 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.cluster.sharding.GroupRpcServer.RpcHandler;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.LeaderTracker;
@@ -71,8 +71,8 @@ public final class GroupRpcClient implements ScatterGather {
 
     private final DataNode node;
     private final ShardGroupTopology groups;
-    private final GroupLeaderClientFactory clients;
-    private final MigrationCommitter writer;
+    private final ShardLeaderClientFactory clients;
+    private final ShardMigrationCommitter writer;
     private final ExecutorService threads;
     private final BiConsumer<String, RpcHandler> handlers;
 
@@ -88,11 +88,11 @@ public final class GroupRpcClient implements ScatterGather {
     private final Set<Integer> unreachableGroups = ConcurrentHashMap.newKeySet();
 
     /** By the number of the group. */
-    private final Map<Integer, LinkedBlockingDeque<GroupLeaderClient>> idle = new ConcurrentHashMap<>();
+    private final Map<Integer, LinkedBlockingDeque<ShardLeaderClient>> idle = new ConcurrentHashMap<>();
 
     GroupRpcClient(
-            GroupLeaderClientFactory clients,
-            MigrationCommitter writer,
+            ShardLeaderClientFactory clients,
+            ShardMigrationCommitter writer,
             ExecutorService threads,
             BiConsumer<String, RpcHandler> handlers) {
         this.node = clients.node();
@@ -192,9 +192,9 @@ public final class GroupRpcClient implements ScatterGather {
      * @throws IOException if the outcome is not known
      */
     public DataInputStream call(int group, String kind, Body body) throws IOException {
-        LinkedBlockingDeque<GroupLeaderClient> open =
+        LinkedBlockingDeque<ShardLeaderClient> open =
                 idle.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_MAX));
-        GroupLeaderClient client = Objects.requireNonNullElseGet(open.pollFirst(), () -> clients.of(group, TIMEOUT));
+        ShardLeaderClient client = Objects.requireNonNullElseGet(open.pollFirst(), () -> clients.of(group, TIMEOUT));
         DataInputStream response;
         try {
             response = client.call(kind, body);
@@ -385,8 +385,8 @@ public final class GroupRpcClient implements ScatterGather {
         idle.values().forEach(GroupRpcClient::close);
     }
 
-    private static void close(LinkedBlockingDeque<GroupLeaderClient> open) {
-        for (GroupLeaderClient client = open.poll(); client != null; client = open.poll()) {
+    private static void close(LinkedBlockingDeque<ShardLeaderClient> open) {
+        for (ShardLeaderClient client = open.poll(); client != null; client = open.poll()) {
             try {
                 client.close();
             } catch (IOException failed) {

@@ -1,6 +1,6 @@
 package io.synap.server.cluster.sharding;
 
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

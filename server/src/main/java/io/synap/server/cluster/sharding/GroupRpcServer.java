@@ -9,7 +9,7 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -57,11 +57,11 @@ public final class GroupRpcServer implements AutoCloseable {
     private static final long CLOSE_SECONDS_MAX = 30;
 
     private final DataNode node;
-    private final GroupLeaderClientFactory clients;
-    private final MigrationCommitter writer;
+    private final ShardLeaderClientFactory clients;
+    private final ShardMigrationCommitter writer;
     private final MigrationTarget migrationTarget;
-    private final MigrationScheduler migrations;
-    private final TopologyChanges changes;
+    private final ShardMigrationScheduler migrations;
+    private final TopologyChangeExecutor changes;
     private final GroupRpcClient rpcClient;
     private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
     private final Semaphore rpcs = new Semaphore(REQUESTS_MAX);
@@ -83,26 +83,26 @@ public final class GroupRpcServer implements AutoCloseable {
 
     /** @param log this member's own log of what was committed */
     public GroupRpcServer(DataNode node, RaftGroupClient group, OperationLog log) {
-        this(new GroupLeaderClientFactory(node, group), log);
+        this(new ShardLeaderClientFactory(node, group), log);
         node.groups().scatterGather(rpcClient);
     }
 
-    private GroupRpcServer(GroupLeaderClientFactory clients, OperationLog log) {
+    private GroupRpcServer(ShardLeaderClientFactory clients, OperationLog log) {
         this.node = clients.node();
         this.clients = clients;
-        this.writer = new MigrationCommitter(node);
+        this.writer = new ShardMigrationCommitter(node);
         this.migrationTarget = new MigrationTarget(node, writer);
-        this.migrations = new MigrationScheduler(log, writer, clients, threads);
-        this.changes = new TopologyChanges(clients, writer);
+        this.migrations = new ShardMigrationScheduler(log, writer, clients, threads);
+        this.changes = new TopologyChangeExecutor(clients, writer);
         this.rpcClient = new GroupRpcClient(clients, writer, threads, handlers::put);
         handlers.put(ShardGroupStatus.REQUEST, request -> this::describe);
         handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
         handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
         handlers.put(MigrationTarget.TAKE_OVER, migrationTarget::takeOver);
-        handlers.put(MigrationScheduler.MOVE, migrations::move);
-        handlers.put(TopologyChanges.ADD, changes::add);
-        handlers.put(TopologyChanges.JOIN, changes::join);
-        handlers.put(TopologyChanges.REMOVE, changes::remove);
+        handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
+        handlers.put(TopologyChangeExecutor.ADD, changes::add);
+        handlers.put(TopologyChangeExecutor.JOIN, changes::join);
+        handlers.put(TopologyChangeExecutor.REMOVE, changes::remove);
     }
 
     /** For the features of the server. */
@@ -112,11 +112,11 @@ public final class GroupRpcServer implements AutoCloseable {
 
     /** For a spare. It only sends RPCs, so it is never started. */
     public static GroupRpcServer ofSpare(DataNode node, RaftGroupClient group, OperationLog log) {
-        return new GroupRpcServer(new GroupLeaderClientFactory(node, group, () -> storedTopology(node)), log);
+        return new GroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
     }
 
     /** Sets the requirements for a joining group. */
-    public void require(GroupJoinRequirements requirements) {
+    public void require(ShardGroupJoinCheck requirements) {
         changes.require(requirements);
     }
 
@@ -203,12 +203,12 @@ public final class GroupRpcServer implements AutoCloseable {
                 .writeTo(out);
     }
 
-    /** Handles a request of a {@link GroupLeaderClient}. It does not block. */
+    /** Handles a request of a {@link ShardLeaderClient}. It does not block. */
     public CompletableFuture<byte[]> handle(ByteBuffer request) {
         if (!rpcs.tryAcquire()) {
             return CompletableFuture.failedFuture(new IOException("other groups have too many open questions"));
         }
-        DataInputStream in = GroupLeaderClient.input(request);
+        DataInputStream in = ShardLeaderClient.input(request);
         try {
             return CompletableFuture.supplyAsync(() -> handle(in), threads)
                     .whenComplete((response, failed) -> rpcs.release());
@@ -223,18 +223,18 @@ public final class GroupRpcServer implements AutoCloseable {
             Body response = handler(in.readUTF(), in.readInt(), in.readInt(), in.readUTF())
                     .handle(in);
             return GroupRpcCodec.bytes(out -> {
-                out.writeByte(GroupLeaderClient.OK);
+                out.writeByte(ShardLeaderClient.OK);
                 response.writeTo(out);
             });
         } catch (IOException | SynapException failed) {
             return failure(
-                    failed instanceof RpcRefusedException ? GroupLeaderClient.REFUSED : GroupLeaderClient.FAILED,
+                    failed instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED,
                     failed);
         } catch (InterruptedException stopping) {
-            return failure(GroupLeaderClient.FAILED, new IOException("the server is stopping"));
+            return failure(ShardLeaderClient.FAILED, new IOException("the server is stopping"));
         } catch (RuntimeException failed) {
             LOG.error("an RPC of another shard group has failed", failed);
-            return failure(GroupLeaderClient.FAILED, failed);
+            return failure(ShardLeaderClient.FAILED, failed);
         }
     }
 
@@ -246,7 +246,7 @@ public final class GroupRpcServer implements AutoCloseable {
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new IOException("this server does not lead its group");
         }
-        if (kind.equals(TopologyChanges.JOIN)) {
+        if (kind.equals(TopologyChangeExecutor.JOIN)) {
             return handler;
         }
         ClusterTopology list = clients.topology();

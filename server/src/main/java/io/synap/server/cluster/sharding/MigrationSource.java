@@ -5,15 +5,15 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.operation.ShardMigrationFrames;
-import io.synap.protocol.operation.SystemOperation;
-import io.synap.protocol.state.ImageOverrunException;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.replication.log.LogPosition;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.DataNode;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
@@ -47,12 +47,12 @@ final class MigrationSource {
 
     private final DataNode node;
     private final OperationLog log;
-    private final MigrationCommitter writer;
-    private final GroupLeaderClient target;
+    private final ShardMigrationCommitter writer;
+    private final ShardLeaderClient target;
     private final int index;
     private final int to;
     private final NativeBuffer header = new NativeBuffer(ShardMigrationFrames.HEADER_BYTES);
-    private final NativeBuffer chunk = new NativeBuffer(MigrationCommitter.CHUNK_BYTES_MAX);
+    private final NativeBuffer chunk = new NativeBuffer(ShardMigrationCommitter.CHUNK_BYTES_MAX);
     private int filled;
 
     /** The target's last reported step. */
@@ -63,7 +63,12 @@ final class MigrationSource {
     private long time;
 
     MigrationSource(
-            DataNode node, OperationLog log, MigrationCommitter writer, GroupLeaderClient target, int index, int to) {
+            DataNode node,
+            OperationLog log,
+            ShardMigrationCommitter writer,
+            ShardLeaderClient target,
+            int index,
+            int to) {
         this.node = node;
         this.log = log;
         this.writer = writer;
@@ -122,7 +127,7 @@ final class MigrationSource {
     private void sendWhileServed(ShardPlacement first, ShardPlacement leaving)
             throws IOException, InterruptedException {
         String hold = "move of shard " + index;
-        try (OperationLogTailer tailer = log.follow(node.sequences())) {
+        try (WalTailer tailer = log.follow(node.sequences())) {
             log.holds().hold(hold, tailer.start().segment());
             sendImage();
             send(MigrationTarget.THEN_LOAD);
@@ -150,7 +155,7 @@ final class MigrationSource {
         long[] last = new long[1];
         writer.commit(-1L, operations -> {
             ensureMovable(first);
-            operations.execute(index, new SystemOperation.Place(leaving));
+            operations.execute(index, new ShardControlOperation.Place(leaving));
             last[0] = shard.sequence();
         });
         return last[0];
@@ -166,13 +171,13 @@ final class MigrationSource {
             sequence = image.sequence();
             time = image.time();
             add(sequence, 0, 0);
-        } catch (ImageOverrunException overrun) {
+        } catch (ShardImageOverrunException overrun) {
             throw new IOException("shard " + index + " changes faster than it is copied", overrun);
         }
     }
 
     /** An operation is in the log's files a moment after its commit. */
-    private void addUntil(OperationLogTailer tailer, long last) throws IOException, InterruptedException {
+    private void addUntil(WalTailer tailer, long last) throws IOException, InterruptedException {
         Semaphore readable = new Semaphore(0);
         Runnable wake = readable::release;
         log.onReadable(wake);
@@ -191,9 +196,9 @@ final class MigrationSource {
     }
 
     /** Adds the operations of the shard that the log has, up to a sequence; returns their size. */
-    private long addOperations(OperationLogTailer tailer, long last) throws IOException {
+    private long addOperations(WalTailer tailer, long last) throws IOException {
         long bytes = 0;
-        LogPosition end = log.readableEnd();
+        WalPosition end = log.readableEnd();
         while (sequence < last && tailer.next(end)) {
             if (tailer.shard() != index || tailer.sequence() <= sequence) {
                 continue;
@@ -219,10 +224,10 @@ final class MigrationSource {
 
     private void add(long address, int length) throws IOException {
         for (int done = 0; done < length; ) {
-            if (filled == MigrationCommitter.CHUNK_BYTES_MAX) {
+            if (filled == ShardMigrationCommitter.CHUNK_BYTES_MAX) {
                 send(MigrationTarget.THEN_NOTHING);
             }
-            int part = Math.min(length - done, MigrationCommitter.CHUNK_BYTES_MAX - filled);
+            int part = Math.min(length - done, ShardMigrationCommitter.CHUNK_BYTES_MAX - filled);
             RawMemory.copy(address + done, chunk.address() + filled, part);
             filled += part;
             done += part;

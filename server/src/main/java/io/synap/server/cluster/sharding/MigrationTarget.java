@@ -3,13 +3,13 @@ package io.synap.server.cluster.sharding;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.node.MemoryBudget;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -50,10 +50,10 @@ final class MigrationTarget {
     private static final long SILENT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
     private final DataNode node;
-    private final MigrationCommitter writer;
+    private final ShardMigrationCommitter writer;
     private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
 
-    MigrationTarget(DataNode node, MigrationCommitter writer) {
+    MigrationTarget(DataNode node, ShardMigrationCommitter writer) {
         this.node = node;
         this.writer = writer;
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
@@ -81,7 +81,7 @@ final class MigrationTarget {
                 if (shard.isServed()) {
                     throw new RpcRefusedException("group " + node.groups().self() + " serves shard " + index + " too");
                 }
-                operations.execute(index, new SystemOperation.Place(arriving));
+                operations.execute(index, new ShardControlOperation.Place(arriving));
                 step[0] = shard.moveStep();
             }
         });
@@ -90,7 +90,7 @@ final class MigrationTarget {
 
     private void ensureFits(long bytes, long time, int level) throws IOException {
         String group = "group " + node.groups().self();
-        MemoryBudget budget = node.budget();
+        DataMemoryBudget budget = node.budget();
         if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
             throw new RpcRefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
         }
@@ -113,7 +113,7 @@ final class MigrationTarget {
         long after = in.readLong();
         int then = in.readByte();
         long sequence = in.readLong();
-        Bytes chunk = Bytes.of(in.readNBytes(MigrationCommitter.CHUNK_BYTES_MAX));
+        Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
         writer.commit(1L << index, operations -> {
@@ -122,14 +122,15 @@ final class MigrationTarget {
                 throw new IOException("group " + node.groups().self() + " has given up this copy of shard " + index);
             }
             if (chunk.length() > 0) {
-                operations.execute(index, new SystemOperation.Piece(chunk));
+                operations.execute(index, new ShardControlOperation.Piece(chunk));
             }
             if (then != THEN_NOTHING) {
-                operations.execute(index, new SystemOperation.Load(sequence));
+                operations.execute(index, new ShardControlOperation.Load(sequence));
             }
             if (then == THEN_SERVE) {
                 operations.execute(
-                        index, new SystemOperation.Place(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
+                        index,
+                        new ShardControlOperation.Place(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
             }
             step[0] = shard.moveStep();
             lastRequestNanos.set(index, System.nanoTime());
@@ -152,9 +153,9 @@ final class MigrationTarget {
                 if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
                     operations.execute(
                             index,
-                            new SystemOperation.Place(
+                            new ShardControlOperation.Place(
                                     new ShardPlacement(State.AWAY, current.group(), current.moves())));
-                    operations.execute(index, new SystemOperation.Place(served));
+                    operations.execute(index, new ShardControlOperation.Place(served));
                 }
             }
         });

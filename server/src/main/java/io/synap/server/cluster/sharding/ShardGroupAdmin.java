@@ -49,10 +49,10 @@ public final class ShardGroupAdmin {
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final GroupLeaderClientFactory clients;
+    private final ShardLeaderClientFactory clients;
     private final ShardGroupTopology groups;
 
-    public ShardGroupAdmin(GroupLeaderClientFactory clients) {
+    public ShardGroupAdmin(ShardLeaderClientFactory clients) {
         this.clients = clients;
         this.groups = clients.node().groups();
     }
@@ -77,7 +77,7 @@ public final class ShardGroupAdmin {
     }
 
     private void fetchStatus(int group, Map<Integer, ShardGroupStatus> states) {
-        try (GroupLeaderClient client = clients.of(group, STATUS_TIMEOUT)) {
+        try (ShardLeaderClient client = clients.of(group, STATUS_TIMEOUT)) {
             states.put(group, ShardGroupStatus.fetch(client));
         } catch (IOException unreachable) {
             LOG.debug("group {} does not answer", group, unreachable);
@@ -96,15 +96,16 @@ public final class ShardGroupAdmin {
                     ErrorCode.INVALID_ARGUMENT,
                     "members are written as in cluster.nodes, such as m1@db4:15700,m2@db5:15700");
         }
-        try (GroupLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
-            return first.call(TopologyChanges.ADD, out -> out.writeUTF(members)).readInt();
+        try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
+            return first.call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
+                    .readInt();
         }
     }
 
     /** Removes a group that has no shards. */
     public boolean remove(int group) throws IOException {
-        try (GroupLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
-            var _ = first.call(TopologyChanges.REMOVE, out -> out.writeInt(group));
+        try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
+            var _ = first.call(TopologyChangeExecutor.REMOVE, out -> out.writeInt(group));
             return true;
         }
     }
@@ -132,7 +133,7 @@ public final class ShardGroupAdmin {
             }
         }
         long shards = missing;
-        try (GroupLeaderClient client = clients.of(known(to))) {
+        try (ShardLeaderClient client = clients.of(known(to))) {
             var _ = client.call(MigrationTarget.TAKE_OVER, out -> out.writeLong(shards));
         }
         return Long.bitCount(shards);
@@ -155,14 +156,14 @@ public final class ShardGroupAdmin {
         boolean inProgress = false;
         long heard = System.nanoTime();
         for (int owner = groups.owner(shard); owner != to; owner = groups.owner(shard)) {
-            try (GroupLeaderClient client = clients.of(owner)) {
-                long count = client.call(MigrationScheduler.MOVE, out -> {
+            try (ShardLeaderClient client = clients.of(owner)) {
+                long count = client.call(ShardMigrationScheduler.MOVE, out -> {
                             out.writeInt(shard);
                             out.writeInt(to);
                         })
                         .readLong();
                 heard = System.nanoTime();
-                inProgress = count == MigrationScheduler.IN_PROGRESS;
+                inProgress = count == ShardMigrationScheduler.IN_PROGRESS;
                 if (!inProgress) {
                     groups.serves(to, shard, count);
                     break;

@@ -32,12 +32,16 @@ final class ShardGroupPoller {
 
     private final DataNode node;
     private final ShardGroupTopology groups;
-    private final GroupLeaderClientFactory clients;
-    private final TopologyChanges changes;
-    private final MigrationCommitter writer;
+    private final ShardLeaderClientFactory clients;
+    private final TopologyChangeExecutor changes;
+    private final ShardMigrationCommitter writer;
     private final int group;
 
-    ShardGroupPoller(GroupLeaderClientFactory clients, TopologyChanges changes, MigrationCommitter writer, int group) {
+    ShardGroupPoller(
+            ShardLeaderClientFactory clients,
+            TopologyChangeExecutor changes,
+            ShardMigrationCommitter writer,
+            int group) {
         this.writer = writer;
         this.node = clients.node();
         this.groups = node.groups();
@@ -48,7 +52,7 @@ final class ShardGroupPoller {
 
     boolean run() throws IOException, InterruptedException {
         boolean answered = true;
-        try (GroupLeaderClient client = clients.of(group, TIMEOUT)) {
+        try (ShardLeaderClient client = clients.of(group, TIMEOUT)) {
             while (groups.others().contains(group)) {
                 try {
                     poll(client);
@@ -66,7 +70,7 @@ final class ShardGroupPoller {
         return true;
     }
 
-    private void poll(GroupLeaderClient client) throws IOException, InterruptedException {
+    private void poll(ShardLeaderClient client) throws IOException, InterruptedException {
         long begin = System.nanoTime();
         ShardGroupStatus state = ShardGroupStatus.fetch(client);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;

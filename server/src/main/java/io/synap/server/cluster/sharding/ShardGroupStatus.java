@@ -50,8 +50,8 @@ public record ShardGroupStatus(
         out.writeUTF(topology.print());
     }
 
-    static ShardGroupStatus fetch(GroupLeaderClient client) throws IOException {
-        DataInputStream in = client.call(REQUEST, GroupLeaderClient.Body.NONE);
+    static ShardGroupStatus fetch(ShardLeaderClient client) throws IOException {
+        DataInputStream in = client.call(REQUEST, ShardLeaderClient.Body.NONE);
         Server leader =
                 new Server(in.readUTF(), in.readUTF(), new ClientPorts(in.readInt(), in.readInt()), in.readUTF());
         List<ClusterMember> members = ClusterTopology.members(in.readUTF());

@@ -1,7 +1,7 @@
 package io.synap.server.core.account;
 
-import static io.synap.protocol.command.CommonFields.MESSAGE;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.CommonCommandFields.MESSAGE;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -12,16 +12,16 @@ import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of users, API keys, roles and tokens. Immutable. */
 public final class AccountDescriptors {
@@ -82,25 +82,25 @@ public final class AccountDescriptors {
             flag("built_in", "Whether the role belongs to the server, and cannot be changed."));
 
     // These routes have handlers of their own.
-    static final Route PASSWORD_ROUTE =
-            Route.post("/auth/users/{username}/password").compatible();
+    static final CommandRoute PASSWORD_ROUTE =
+            CommandRoute.post("/auth/users/{username}/password").compatible();
 
-    static final Route ENABLE_ROUTE = Route.post("/auth/users/{username}/enable")
+    static final CommandRoute ENABLE_ROUTE = CommandRoute.post("/auth/users/{username}/enable")
             .compatible()
             .about("Enables a user.")
             .reads(FieldSchema.NONE);
 
-    static final Route DISABLE_ROUTE = Route.post("/auth/users/{username}/disable")
+    static final CommandRoute DISABLE_ROUTE = CommandRoute.post("/auth/users/{username}/disable")
             .compatible()
             .about("Disables a user, also on open connections.")
             .reads(FieldSchema.NONE);
 
-    static final Route ADD_ROLE_ROUTE = Route.post("/auth/users/{username}/roles")
+    static final CommandRoute ADD_ROLE_ROUTE = CommandRoute.post("/auth/users/{username}/roles")
             .compatible()
             .about("Gives a user one more role.")
             .reads(ROLE);
 
-    static final Route REMOVE_ROLE_ROUTE = Route.delete("/auth/users/{username}/roles/{role}")
+    static final CommandRoute REMOVE_ROLE_ROUTE = CommandRoute.delete("/auth/users/{username}/roles/{role}")
             .compatible()
             .about("Takes a role from a user.")
             .query(FieldSchema.NONE);
@@ -114,12 +114,12 @@ public final class AccountDescriptors {
             .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
-            .at(Route.post("/auth/login").compatible());
+            .at(CommandRoute.post("/auth/login").compatible());
     static final CommandSpec AUTH_ME = command(
                     Permission.READ, "auth.me", "Returns who the client is and what it may do.")
             .answers(USER_INFO)
             .with(CommandTrait.SIGN_IN)
-            .at(Route.get("/auth/me").compatible());
+            .at(CommandRoute.get("/auth/me").compatible());
     static final CommandSpec CHANGE_PASSWORD = change(
                     Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
@@ -130,39 +130,39 @@ public final class AccountDescriptors {
                     Permission.READ, "auth.token", "Returns a token for a user of an application.")
             .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
             .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
-            .at(Route.post("/auth/tokens").compatible());
+            .at(CommandRoute.post("/auth/tokens").compatible());
     static final CommandSpec APIKEY_CREATE = change(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
             .answers(DONE, field("key", API_KEY, "The API key with its secret."))
             .retried(RetrySafety.NEVER)
-            .at(Route.post("/auth/keys").compatible());
+            .at(CommandRoute.post("/auth/keys").compatible());
     static final CommandSpec APIKEY_LIST = command(
                     Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
             .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
-            .at(Route.get("/auth/keys").compatible());
+            .at(CommandRoute.get("/auth/keys").compatible());
     static final CommandSpec APIKEY_REMOVE = change(Permission.READ, "apikey.remove", "Removes an API key.")
             .takes(ID)
             .answers(DONE)
             .retried(RetrySafety.NEVER)
-            .at(Route.delete("/auth/keys/{id}").compatible());
+            .at(CommandRoute.delete("/auth/keys/{id}").compatible());
     static final CommandSpec USER_CREATE = change(Permission.ADMIN, "user.create", "Creates a user.")
             .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
             .answers(DONE)
-            .at(Route.post("/auth/users").compatible());
+            .at(CommandRoute.post("/auth/users").compatible());
     static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
             .answers(SUCCESS, array("users", USER_INFO, "The users."))
-            .at(Route.get("/auth/users").compatible());
+            .at(CommandRoute.get("/auth/users").compatible());
     static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
             .takes(USERNAME)
             .answers(USER_INFO)
-            .at(Route.get("/auth/users/{username}").compatible());
+            .at(CommandRoute.get("/auth/users/{username}").compatible());
     static final CommandSpec USER_CHANGE = change(
                     Permission.ADMIN, "user.change", "Changes the rights of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
             .answers(DONE)
             .pathVariables(ROLE)
-            .at(Route.patch("/auth/users/{username}").compatible())
+            .at(CommandRoute.patch("/auth/users/{username}").compatible())
             .at(ENABLE_ROUTE)
             .at(DISABLE_ROUTE)
             .at(ADD_ROLE_ROUTE)
@@ -170,18 +170,18 @@ public final class AccountDescriptors {
     static final CommandSpec USER_REMOVE = change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
             .answers(DONE)
-            .at(Route.delete("/auth/users/{username}").compatible());
+            .at(CommandRoute.delete("/auth/users/{username}").compatible());
     static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
             .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
-            .at(Route.get("/auth/roles").compatible());
+            .at(CommandRoute.get("/auth/roles").compatible());
     static final CommandSpec ROLE_SET = change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
             .takes(NAME, optional(PERMISSIONS))
             .answers(DONE)
-            .at(Route.put("/auth/roles/{name}").compatible());
+            .at(CommandRoute.put("/auth/roles/{name}").compatible());
     static final CommandSpec ROLE_REMOVE = change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
             .answers(DONE)
-            .at(Route.delete("/auth/roles/{name}").compatible());
+            .at(CommandRoute.delete("/auth/roles/{name}").compatible());
 
     private AccountDescriptors() {}
 
@@ -192,7 +192,7 @@ public final class AccountDescriptors {
     /** One that changes accounts. Users manage their own at the price of any other request. */
     private static CommandSpec change(Permission permission, String name, String summary) {
         return command(permission, name, summary)
-                .flagged(CommandFlag.WRITE)
+                .flagged(RedisCommandFlag.WRITE)
                 .counts(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);
     }
 }

@@ -65,7 +65,7 @@ public final class AccountWriter {
     private int waiting;
 
     /** Null outside a cluster. */
-    private volatile @Nullable AccountSync accountSync;
+    private volatile @Nullable ShardGroupAccountSync accountSync;
 
     AccountWriter(AccountAuthenticator accounts, AuditLog audit, Clock clock, SecureRandom random) {
         this.accounts = accounts;
@@ -318,13 +318,13 @@ public final class AccountWriter {
     }
 
     private CompletionStage<Void> store(String record, @Nullable String json) {
-        AccountSync first = accountSync;
+        ShardGroupAccountSync first = accountSync;
         return first != null && first.follows()
                 ? first.write(record, json)
                 : accounts.store().write(record, accounts.directory().version(record), json);
     }
 
-    void syncWith(AccountSync ofCluster) {
+    void syncWith(ShardGroupAccountSync ofCluster) {
         accountSync = ofCluster;
     }
 
@@ -376,7 +376,7 @@ public final class AccountWriter {
     }
 
     private <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> change, int number) {
-        AccountSync first = accountSync;
+        ShardGroupAccountSync first = accountSync;
         if (first == null || !first.follows()) {
             return change.get();
         }

@@ -19,7 +19,7 @@ public final class ConnectionLoginHandler {
     /** Adds the command to the registry. */
     public ConnectionLoginHandler(Authenticator authenticator, CommandRegistry registry) {
         this.authenticator = authenticator;
-        registry.add(ConnectionDescriptors.AUTH, this::login);
+        registry.add(ConnectionCommandDescriptors.AUTH, this::login);
     }
 
     /** Takes {@code token}, an API key or a token, or {@code user} and {@code password}. */

@@ -1,6 +1,6 @@
 package io.synap.server.core.account;
 
-import io.synap.server.cluster.sharding.ClusterStateSync;
+import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a member the token secret of the leader of group 1. Confined to the thread of {@link ClusterStateSync}.
+ * Gives a member the token secret of the leader of group 1. Confined to the thread of {@link GlobalStateSync}.
  *
  * <p>The secret travels by RPC and not through the log, so snapshots, backups and replicas do not contain it. A member of group 1 keeps a
  * configured secret, so that a rolling restart can rotate it.
@@ -23,14 +23,14 @@ public final class TokenSecretSync {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final JwtCodec tokens;
-    private final ClusterStateSync sync;
+    private final GlobalStateSync sync;
     private final DataNode node;
     private final Optional<Path> generated;
     private String stored;
     private @Nullable Server asked;
     private long askedNanos;
 
-    private TokenSecretSync(JwtCodec tokens, Optional<Path> generated, ClusterStateSync sync) {
+    private TokenSecretSync(JwtCodec tokens, Optional<Path> generated, GlobalStateSync sync) {
         this.tokens = tokens;
         this.generated = generated;
         this.sync = sync;
@@ -39,7 +39,7 @@ public final class TokenSecretSync {
     }
 
     /** @param generated the file with the secret in the data folder; empty if the configuration gives the secret */
-    public static void connect(AccountAuthenticator accounts, Optional<Path> generated, ClusterStateSync sync) {
+    public static void connect(AccountAuthenticator accounts, Optional<Path> generated, GlobalStateSync sync) {
         sync.repeat("token secret", new TokenSecretSync(accounts.tokens(), generated, sync)::refresh);
     }
 
@@ -73,7 +73,7 @@ public final class TokenSecretSync {
 
     /** Empty if the leader has the same secret. Leaders of every feature level answer this RPC. */
     private String fetch() throws IOException {
-        DataInputStream answer = sync.rpc().call(ShardGroupTopology.FIRST, AccountSync.COMPARE, out -> {
+        DataInputStream answer = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE, out -> {
             out.writeUTF(SecretHashes.fingerprint(tokens.secret()));
             out.writeBoolean(false);
         });

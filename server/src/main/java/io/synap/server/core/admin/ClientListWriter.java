@@ -1,6 +1,6 @@
 package io.synap.server.core.admin;
 
-import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +9,7 @@ import java.util.Map;
  * Writes the connections of all transports, a limited number in a turn of the event loop. Confined to it. Metrics of
  * other event loops can be slightly old.
  */
-final class ClientListWriter implements IncrementalReply {
+final class ClientListWriter implements SlicedReplyWriter {
     private static final int CLIENTS_PER_TURN = 256;
 
     private final List<ClientListEntry> http;

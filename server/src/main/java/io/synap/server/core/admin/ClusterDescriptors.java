@@ -11,13 +11,13 @@ import static io.synap.protocol.command.FieldSchema.type;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.Route;
 
 /** The commands and fields of replication and the cluster. Immutable. */
 public final class ClusterDescriptors {
@@ -106,39 +106,39 @@ public final class ClusterDescriptors {
                     integer("feature_level", "The level of the data format that all members understand."),
                     array("members", MEMBER, "The members of this group of nodes."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/api/v1/cluster"));
+            .at(CommandRoute.get("/api/v1/cluster"));
     static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Lets another member lead instead of this one.")
             .takes(optional(NODE, TO))
             .answers(CHANGED)
-            .at(Route.post("/api/v1/cluster/drain"));
+            .at(CommandRoute.post("/api/v1/cluster/drain"));
     static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
             .takes(NODE)
             .answers(CHANGED)
-            .at(Route.post("/api/v1/cluster/remove"));
+            .at(CommandRoute.post("/api/v1/cluster/remove"));
     static final CommandSpec CLUSTER_GROUPS = ALL.other(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
             .answers(array("groups", NODE_GROUP, "The groups of nodes."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/api/v1/cluster/groups"));
+            .at(CommandRoute.get("/api/v1/cluster/groups"));
     static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
                     "cluster.add_group", "Makes a cluster without data a further group of this one.")
             .takes(NODES)
             .answers(GROUP)
-            .at(Route.post("/api/v1/cluster/add-group"));
+            .at(CommandRoute.post("/api/v1/cluster/add-group"));
     static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
                     "cluster.remove_group", "Removes a group without shards from the cluster.")
             .takes(GROUP)
             .answers(CHANGED)
-            .at(Route.post("/api/v1/cluster/remove-group"));
+            .at(CommandRoute.post("/api/v1/cluster/remove-group"));
     static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Moves a shard to another group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
             .answers(CHANGED)
-            .at(Route.post("/api/v1/cluster/move"));
+            .at(CommandRoute.post("/api/v1/cluster/move"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
             .takes(GROUP, optional(LOST))
             .answers(integer("shards", "The number of shards that were taken over."))
-            .at(Route.post("/api/v1/cluster/take-over"));
+            .at(CommandRoute.post("/api/v1/cluster/take-over"));
     static final CommandSpec REPLICATION_INFO = ALL.other(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
             .answers(
@@ -149,15 +149,15 @@ public final class ClusterDescriptors {
                     optional(field("primary", PRIMARY, "The primary of a replica.")),
                     array("replicas", REPLICA, "The replicas of this server."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/api/v1/replication"));
+            .at(CommandRoute.get("/api/v1/replication"));
     static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
                     "replication.follow", "Makes the server a replica of another one.")
             .takes(ADDRESS, optional(REPLACE))
             .answers(ROLE, CHANGED)
-            .at(Route.post("/api/v1/replication/follow"));
+            .at(CommandRoute.post("/api/v1/replication/follow"));
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Makes the server a primary.")
             .answers(ROLE, CHANGED)
-            .at(Route.post("/api/v1/replication/promote"));
+            .at(CommandRoute.post("/api/v1/replication/promote"));
 
     private ClusterDescriptors() {}
 }

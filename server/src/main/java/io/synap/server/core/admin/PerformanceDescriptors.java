@@ -12,15 +12,15 @@ import static io.synap.protocol.command.JsonType.NUMBER;
 import static io.synap.protocol.command.JsonType.STRING;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of the performance monitor. Immutable. */
 public final class PerformanceDescriptors {
@@ -127,7 +127,7 @@ public final class PerformanceDescriptors {
     private static final Field METRICS = array("metrics", CUSTOM_METRIC, "The custom metrics.");
 
     // These routes have handlers of their own.
-    public static final Route REPORT_ROUTE = Route.get("/api/v1/performance/report")
+    public static final CommandRoute REPORT_ROUTE = CommandRoute.get("/api/v1/performance/report")
             .answersAs("application/json", "text/html")
             .query(optional(FORMAT))
             .answers(OVERVIEW, BASELINES, METRICS);
@@ -137,31 +137,31 @@ public final class PerformanceDescriptors {
     static final CommandSpec GET = read(
                     "get", "Returns the use of resources, the durations of operations, and what is over its threshold.")
             .answers(OVERVIEW)
-            .at(Route.get("/performance").withPrefixAlias());
+            .at(CommandRoute.get("/performance").withPrefixAlias());
     static final CommandSpec REPORT = read(
                     "report", "Returns a report on the performance of the server, as JSON or HTML.")
             .unnamed()
             .at(REPORT_ROUTE);
     static final CommandSpec LIST_BASELINES = read("list_baselines", "Lists the baselines of operations.")
             .answers(BASELINES)
-            .at(Route.get("/api/v1/performance/baselines"));
+            .at(CommandRoute.get("/api/v1/performance/baselines"));
     static final CommandSpec SET_BASELINE = change("set_baseline", "Sets the usual mean duration of an operation.")
             .takes(OPERATION, MEAN_MS)
             .answers(PERFORMANCE_BASELINE)
-            .at(Route.put("/api/v1/performance/baselines"));
+            .at(CommandRoute.put("/api/v1/performance/baselines"));
     static final CommandSpec CAPTURE_BASELINES = change(
                     "capture_baselines", "Makes the present mean durations the baselines.")
             .takes(optional(OPERATION))
             .answers(BASELINES)
-            .at(Route.post("/api/v1/performance/baselines/capture"));
+            .at(CommandRoute.post("/api/v1/performance/baselines/capture"));
     static final CommandSpec RESET_BASELINES = change("reset_baselines", "Removes baselines that were set or captured.")
             .takes(optional(OPERATION))
             .answers(integer("removed", "How many baselines were removed."))
-            .at(Route.delete("/api/v1/performance/baselines"));
+            .at(CommandRoute.delete("/api/v1/performance/baselines"));
     static final CommandSpec LIST_METRICS = read("list_metrics", "Lists the custom metrics with their series.")
             .answers(METRICS)
             .with(CommandTrait.ON_LEADER)
-            .at(Route.get("/api/v1/performance/metrics"));
+            .at(CommandRoute.get("/api/v1/performance/metrics"));
     static final CommandSpec RECORD_METRIC = command(
                     Permission.WRITE,
                     "record_metric",
@@ -169,13 +169,13 @@ public final class PerformanceDescriptors {
             .takes(METRIC_NAME, TYPE, optional(VALUE, VALUES, LABELS, HELP, BUCKETS))
             .answers(METRIC_NAME, SERIES_VALUE, optional(SAMPLE_COUNT))
             .with(CommandTrait.ON_LEADER)
-            .at(Route.post("/api/v1/performance/metrics/{name}"));
+            .at(CommandRoute.post("/api/v1/performance/metrics/{name}"));
     static final CommandSpec DELETE_METRIC = command(
                     Permission.ADMIN, "delete_metric", "Deletes a custom metric with all its series.")
             .takes(METRIC_NAME)
             .answers(flag("deleted", "Whether the metric has existed."))
             .with(CommandTrait.ON_LEADER)
-            .at(Route.delete("/api/v1/performance/metrics/{name}"));
+            .at(CommandRoute.delete("/api/v1/performance/metrics/{name}"));
 
     private PerformanceDescriptors() {}
 
@@ -190,6 +190,6 @@ public final class PerformanceDescriptors {
 
     /** It changes the stored baselines. */
     private static CommandSpec change(String verb, String summary) {
-        return command(Permission.ADMIN, verb, summary).flagged(CommandFlag.WRITE);
+        return command(Permission.ADMIN, verb, summary).flagged(RedisCommandFlag.WRITE);
     }
 }

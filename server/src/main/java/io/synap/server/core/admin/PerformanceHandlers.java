@@ -1,7 +1,7 @@
 package io.synap.server.core.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.metrics.HistogramSnapshot;
@@ -121,6 +121,6 @@ public final class PerformanceHandlers {
     private static String name(CommandCall call) {
         NativeByteString name = new NativeByteString();
         call.name(0, name, PerformanceDescriptors.METRIC_NAME.name());
-        return NameFormatter.of(name.toArray());
+        return BinaryNameEscaper.of(name.toArray());
     }
 }

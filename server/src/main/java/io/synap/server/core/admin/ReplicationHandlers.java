@@ -6,7 +6,7 @@ import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaStatus;
 import io.synap.replication.replica.ReplicationLag;
 import io.synap.server.cluster.replica.ReplicationAdmin;
-import io.synap.server.cluster.replica.ReplicationState;
+import io.synap.server.cluster.replica.ReplicationStatusReport;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.node.ReplicationRole;
@@ -32,7 +32,7 @@ final class ReplicationHandlers {
 
     /** Answers the role of the server, its primary, and its replicas. */
     private void info(CommandCall call) {
-        ReplicationState state = replication.state();
+        ReplicationStatusReport state = replication.state();
         ResultEncoder out = call.out().beginObject();
         out.name("role").text(lower(state.role()));
         ReplicationHistory history = state.history();

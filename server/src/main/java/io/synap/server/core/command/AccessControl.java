@@ -1,10 +1,10 @@
 package io.synap.server.core.command;
 
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
@@ -129,7 +129,7 @@ public final class AccessControl {
     /** @throws SynapException UNAUTHENTICATED, or NO_PERMISSION if the client could not execute the command with any name */
     private static void admit(CommandSpec command, ClientIdentity client) {
         EffectivePermissions rights = client.rights();
-        if (rights.isUnlimited() || command.has(CommandFlag.NO_AUTH)) {
+        if (rights.isUnlimited() || command.has(RedisCommandFlag.NO_AUTH)) {
             return;
         }
         if (!client.isValid()) {

@@ -1,8 +1,8 @@
 package io.synap.server.core.command;
 
-import static io.synap.protocol.command.CommonFields.CODE;
-import static io.synap.protocol.command.CommonFields.ERROR;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.CommonCommandFields.CODE;
+import static io.synap.protocol.command.CommonCommandFields.ERROR;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;

@@ -2,15 +2,15 @@ package io.synap.server.core.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.ServerJobQueues;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import java.lang.foreign.Arena;
@@ -20,9 +20,9 @@ import java.util.Set;
 /** The internal queues: those that the server creates, for notifications, jobs and its benchmark. Stateless. */
 public final class InternalQueues {
     private static final byte[] INTERNAL = ReservedNames.PREFIX.getBytes(UTF_8);
-    private static final byte[] JOBS = ServerJobQueues.PREFIX.getBytes(UTF_8);
-    private static final Bytes JOB_ROOM = Bytes.utf8(ServerJobQueues.ROOM);
-    private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(StorageTrait.BUILT_IN_QUEUE);
+    private static final byte[] JOBS = JobStorageNames.PREFIX.getBytes(UTF_8);
+    private static final Bytes JOB_ROOM = Bytes.utf8(JobStorageNames.ROOM);
+    private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(ExtensionStorageFlag.BUILT_IN_QUEUE);
 
     private InternalQueues() {}
 
@@ -40,7 +40,7 @@ public final class InternalQueues {
         }
         String name = new String(queue.toArray(), UTF_8);
         return BUILT_IN_QUEUES.contains(name)
-                || ServerJobQueues.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
+                || JobStorageNames.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
     }
 
     private static String eventData(ShardAccessor access, NativeRange queue, String key) {
@@ -52,10 +52,10 @@ public final class InternalQueues {
                     .of(0)
                     .find(JOB_ROOM);
             long event = room == null ? 0 : room.eventWithKey(address, key.getBytes(UTF_8).length);
-            EventFieldCursor data = new EventFieldCursor();
+            StreamEventFieldCursor data = new StreamEventFieldCursor();
             if (event == 0
-                    || !(data.of(event).seek(EventFields.DATA_TEXT)
-                            || data.of(event).seek(EventFields.DATA))) {
+                    || !(data.of(event).seek(StreamEventFieldFormat.DATA_TEXT)
+                            || data.of(event).seek(StreamEventFieldFormat.DATA))) {
                 return "";
             }
             long copy = arena.allocate(data.valueLength()).address();

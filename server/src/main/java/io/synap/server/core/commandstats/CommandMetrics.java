@@ -3,7 +3,7 @@ package io.synap.server.core.commandstats;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricFamilies;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -12,7 +12,7 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /** The metrics of the commands of all transports. Thread-safe; each event loop requests counters that only it writes. */
-public final class CommandMetrics implements TrafficSource {
+public final class CommandMetrics implements RequestMetricSource {
     private final KvMetrics kv = new KvMetrics();
     private final Map<ResourceMetricFamily, PerResourceMetrics> named = new EnumMap<>(ResourceMetricFamily.class);
     private final ConsumerProcessingMetrics processing;
@@ -41,7 +41,7 @@ public final class CommandMetrics implements TrafficSource {
         return kv.counters.add();
     }
 
-    public KvTimer newKvTimer() {
+    public KvLatencyTimer newKvTimer() {
         return kv.timers.add();
     }
 

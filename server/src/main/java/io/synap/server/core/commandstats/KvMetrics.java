@@ -8,7 +8,7 @@ import io.synap.server.core.metrics.PerEventLoopMetrics;
 /** The key-value operations, summed over the event loops. Thread-safe. */
 final class KvMetrics implements MetricSource {
     final PerEventLoopMetrics<KvCounters> counters = new PerEventLoopMetrics<>(KvCounters::new);
-    final PerEventLoopMetrics<KvTimer> timers = new PerEventLoopMetrics<>(KvTimer::new);
+    final PerEventLoopMetrics<KvLatencyTimer> timers = new PerEventLoopMetrics<>(KvLatencyTimer::new);
 
     long total(KvOperationLabel command, KvStatusLabel outcome) {
         return counters.sum(ofLoop -> ofLoop.get(command, outcome));

@@ -3,7 +3,7 @@ package io.synap.server.core.commandstats;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.CounterArray;
 import io.synap.server.core.metrics.Histogram;
-import io.synap.server.core.metrics.LabelSlotCache;
+import io.synap.server.core.metrics.MetricLabelCache;
 import io.synap.server.core.tracing.RequestSpan;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 public final class PerResourceCounters {
     private static final int OUTCOMES = ResourceStatusLabel.values().length;
 
-    private final LabelSlotCache slots;
+    private final MetricLabelCache slots;
     private final int operationCount;
     private final CounterArray cells;
     /** Created when first needed, since most names only have a few operations. */
     private final AtomicReferenceArray<@Nullable Histogram> durations;
 
     PerResourceCounters(BoundedLabelValues names, int operationCount) {
-        this.slots = new LabelSlotCache(names);
+        this.slots = new MetricLabelCache(names);
         this.operationCount = operationCount;
         int places = names.slotCount() * operationCount;
         this.cells = new CounterArray(places * OUTCOMES);

@@ -1,26 +1,26 @@
 package io.synap.server.core.commandstats;
 
-import io.synap.protocol.operation.AppendedEventCursor;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.RoomAppendCursor;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.CounterArray;
-import io.synap.server.core.metrics.LabelSlotCache;
+import io.synap.server.core.metrics.MetricLabelCache;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /** The events that one event loop has appended, by room and type. Written by that loop only; any thread can read it. */
 public final class StreamEventCounters {
-    private final LabelSlotCache rooms;
-    private final LabelSlotCache types;
+    private final MetricLabelCache rooms;
+    private final MetricLabelCache types;
     private final int typeCount;
     /** By room; created with the room's first event. */
     private final AtomicReferenceArray<@Nullable CounterArray> rows;
 
-    private final AppendedEventCursor events = new AppendedEventCursor();
+    private final RoomAppendCursor events = new RoomAppendCursor();
 
     StreamEventCounters(BoundedLabelValues rooms, BoundedLabelValues types) {
-        this.rooms = new LabelSlotCache(rooms);
-        this.types = new LabelSlotCache(types);
+        this.rooms = new MetricLabelCache(rooms);
+        this.types = new MetricLabelCache(types);
         this.typeCount = types.slotCount();
         this.rows = new AtomicReferenceArray<>(rooms.slotCount());
     }

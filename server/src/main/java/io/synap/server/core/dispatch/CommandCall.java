@@ -116,7 +116,7 @@ public interface CommandCall {
     void stream(LargeValueBody large);
 
     /** Answers in parts. What has been written stays. */
-    void defer(IncrementalReply slice);
+    void defer(SlicedReplyWriter slice);
 
     /** Answers when a queue or room has something, see {@link LongPollReply}. */
     void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll);

@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.security.OperationRequester;
@@ -70,10 +70,10 @@ public final class CommandEnvelope {
         return new IdempotentRequest(sessionId(session), number, envelope.integer("answered_below", 0));
     }
 
-    private static SessionId sessionId(String digits) {
-        if (digits.length() == 2 * SessionId.BYTES) {
+    private static IdempotencySessionId sessionId(String digits) {
+        if (digits.length() == 2 * IdempotencySessionId.BYTES) {
             try {
-                return SessionId.of(HexFormat.of().parseHex(digits));
+                return IdempotencySessionId.of(HexFormat.of().parseHex(digits));
             } catch (IllegalArgumentException noDigits) {
                 throw JsonObjectReader.invalid("field 'session' must be 32 hexadecimal digits");
             }

@@ -7,13 +7,13 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.durability.LogSyncBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
+import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +23,11 @@ public final class CommandExecutor {
     private final AccessControl control;
     private final EventExecutor timers;
     private final ShardAccessor access;
-    private final LogSyncBarrier gate;
+    private final WalSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final ReplyScheduler runner;
     private final CommandRegistry commands;
-    private final Tracing tracing;
+    private final RequestTracer tracing;
     private BiPredicate<CommandSpec, CommandCall> queue = (_, _) -> false;
     private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
 
@@ -46,7 +46,7 @@ public final class CommandExecutor {
         this.timers = timers;
         access = node.newAccess();
         access.coalesceWakeUpsOn(loop);
-        gate = new LogSyncBarrier(node, loop);
+        gate = new WalSyncBarrier(node, loop);
         replicas = new ReplicaAckBarrier(node, loop);
         runner = new ReplyScheduler(timers, loop, node, access, limits, gate, replicas);
         commands = new CommandRegistry(metrics);
@@ -104,7 +104,7 @@ public final class CommandExecutor {
     /** As {@link #execute(PendingReply, String, IdempotentRequest, CommandCall)}, with a handler that only a subscription has. */
     public void execute(
             PendingReply reply,
-            LiveSubscription.Command command,
+            SubscriptionHandle.Command command,
             @Nullable IdempotentRequest session,
             CommandCall call) {
         enter(reply, CommandCatalogue.get(command.name()), commands.counter(command.name()), session);
@@ -156,7 +156,7 @@ public final class CommandExecutor {
         return access;
     }
 
-    public LogSyncBarrier gate() {
+    public WalSyncBarrier gate() {
         return gate;
     }
 

@@ -5,13 +5,13 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.commandstats.CommandMetricLabels;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.KvCounters;
+import io.synap.server.core.commandstats.KvLatencyTimer;
 import io.synap.server.core.commandstats.KvStatusLabel;
-import io.synap.server.core.commandstats.KvTimer;
 import io.synap.server.core.commandstats.PerResourceCounters;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.tracing.RequestSpan;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -44,18 +44,18 @@ public final class CommandMetricsRecorder {
     }
 
     /** Counts nothing. */
-    public static final CommandMetricsRecorder NONE = new CommandMetricsRecorder(null, Tracing.OFF);
+    public static final CommandMetricsRecorder NONE = new CommandMetricsRecorder(null, RequestTracer.OFF);
 
     private final @Nullable CommandMetrics metrics;
-    private final Tracing tracing;
+    private final RequestTracer tracing;
     /** One set of counters for all commands of an event loop, which requests it on its own thread. */
     private final ThreadLocal<KvCounters> counters;
 
-    private final ThreadLocal<KvTimer> timers;
+    private final ThreadLocal<KvLatencyTimer> timers;
     private final ThreadLocal<Map<ResourceMetricFamily, PerResourceCounters>> named =
             ThreadLocal.withInitial(() -> new EnumMap<>(ResourceMetricFamily.class));
 
-    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, Tracing tracing) {
+    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, RequestTracer tracing) {
         this.metrics = metrics;
         this.tracing = tracing;
         this.counters =
@@ -79,7 +79,7 @@ public final class CommandMetricsRecorder {
             return namedCounter(named.get().computeIfAbsent(family, metrics::newNamedCounters), labels.operation());
         }
         KvCounters own = counters.get();
-        KvTimer timer = timers.get();
+        KvLatencyTimer timer = timers.get();
         return (status, nanos, subject, span) -> {
             own.count(labels.kv(), outcome(status), 1);
             timer.record(labels.kv(), 1, nanos, span);
@@ -101,7 +101,7 @@ public final class CommandMetricsRecorder {
         };
     }
 
-    public Tracing tracing() {
+    public RequestTracer tracing() {
         return tracing;
     }
 

@@ -1,7 +1,7 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.text.SpellingSuggester;
@@ -21,7 +21,7 @@ public final class CommandRegistry {
     public record Entry(CommandSpec spec, CommandHandler handler, CommandMetricsRecorder.Counter counter) {}
 
     private final Map<String, Entry> entries = new HashMap<>();
-    private final Map<Route, CommandHandler> routeHandlers = new HashMap<>();
+    private final Map<CommandRoute, CommandHandler> routeHandlers = new HashMap<>();
     private final CommandMetricsRecorder metrics;
 
     public CommandRegistry(CommandMetricsRecorder metrics) {
@@ -37,13 +37,13 @@ public final class CommandRegistry {
     }
 
     /** Sets the handler of a route whose arguments or result differ from those of its command. */
-    public CommandRegistry add(Route route, CommandHandler handler) {
+    public CommandRegistry add(CommandRoute route, CommandHandler handler) {
         routeHandlers.put(route, handler);
         return this;
     }
 
     /** The route's own handler, or else that of its command. */
-    public CommandHandler handler(CommandSpec command, Route route) {
+    public CommandHandler handler(CommandSpec command, CommandRoute route) {
         CommandHandler own = routeHandlers.get(route);
         return own == null ? handler(command.name()) : own;
     }

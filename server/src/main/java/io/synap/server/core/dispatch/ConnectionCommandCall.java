@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class ConnectionCommandCall extends PendingReply implements CommandCall {
     private @Nullable LargeValueBody large;
-    private @Nullable ConnectionEventSink subscription;
+    private @Nullable ConnectionSubscriptionSink subscription;
     private @Nullable Runnable onDisconnect;
     private @Nullable String subscriptionName;
     private boolean deferred;
@@ -71,7 +71,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     }
 
     @Override
-    public final void defer(IncrementalReply slice) {
+    public final void defer(SlicedReplyWriter slice) {
         markDeferred();
         commandLoop().runner().defer(this, slice.then(this::endResult));
     }
@@ -130,13 +130,13 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     }
 
     /** The command has opened this subscription. Its events follow the reply. */
-    final void subscribed(ConnectionEventSink outlet) {
+    final void subscribed(ConnectionSubscriptionSink outlet) {
         subscription = outlet;
     }
 
     /** Starts the subscription that the command has opened, if any. The reply must be written. */
     protected final void startSubscription() {
-        ConnectionEventSink outlet = subscription;
+        ConnectionSubscriptionSink outlet = subscription;
         subscription = null;
         if (outlet != null) {
             outlet.begin();
@@ -145,7 +145,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     /** Removes the subscription that the command has opened, if any: the command has failed. */
     protected final void withdrawSubscription() {
-        ConnectionEventSink outlet = subscription;
+        ConnectionSubscriptionSink outlet = subscription;
         subscription = null;
         if (outlet != null) {
             outlet.withdraw();

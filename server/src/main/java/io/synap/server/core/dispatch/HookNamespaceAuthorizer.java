@@ -8,7 +8,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.hook.HookSession;
@@ -199,7 +199,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         return hookSession
                 .newHookRequest(hook, call.identity().user())
                 .put("command", reply.commandName())
-                .put(domain == PermissionDomain.STREAM ? "room" : "channel", NameFormatter.of(name.toArray()));
+                .put(domain == PermissionDomain.STREAM ? "room" : "channel", BinaryNameEscaper.of(name.toArray()));
     }
 
     /** The hook responses for the current command. The first call aborts the handler, which is retried with them. */

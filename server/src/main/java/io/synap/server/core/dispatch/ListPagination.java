@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.JsonObjectReader;
@@ -27,18 +27,18 @@ public final class ListPagination {
     }
 
     public static int limit(RequestParameters arguments, int defaultLimit, CommandLimits limits) {
-        long limit = arguments.integer(CommonFields.LIMIT, defaultLimit);
-        if (!CommonFields.LIMIT.allows(limit)) {
-            throw JsonObjectReader.invalid("limit must be at least " + CommonFields.LIMIT.min());
+        long limit = arguments.integer(CommonCommandFields.LIMIT, defaultLimit);
+        if (!CommonCommandFields.LIMIT.allows(limit)) {
+            throw JsonObjectReader.invalid("limit must be at least " + CommonCommandFields.LIMIT.min());
         }
         return (int) Math.min(limit, limits.listMax());
     }
 
     /** As {@link #limit}, for lists that refuse a limit above their maximum. */
     public static int strictLimit(RequestParameters arguments, int defaultLimit, int max) {
-        long limit = arguments.integer(CommonFields.LIMIT, defaultLimit);
-        if (!CommonFields.LIMIT.allows(limit) || limit > max) {
-            throw JsonObjectReader.invalid("'limit' must be " + CommonFields.LIMIT.min() + " to " + max);
+        long limit = arguments.integer(CommonCommandFields.LIMIT, defaultLimit);
+        if (!CommonCommandFields.LIMIT.allows(limit) || limit > max) {
+            throw JsonObjectReader.invalid("'limit' must be " + CommonCommandFields.LIMIT.min() + " to " + max);
         }
         return (int) limit;
     }

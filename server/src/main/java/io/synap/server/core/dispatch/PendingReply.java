@@ -2,21 +2,21 @@ package io.synap.server.core.dispatch;
 
 import io.synap.extension.http.Traceparent;
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
-import io.synap.server.core.logging.LoggedRequest;
+import io.synap.server.core.logging.RequestLoggingIds;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.tracing.RequestSpan;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * A reply in progress, on any transport. {@link ReplyScheduler} controls it from its handler until it is sent. Confined to
  * its event loop.
  */
-public abstract class PendingReply implements AccessControl.Client, LoggedRequest {
+public abstract class PendingReply implements AccessControl.Client, RequestLoggingIds {
     /** The label of requests for which there is no command or route. */
     public static final String UNKNOWN = "(none)";
 
@@ -112,7 +112,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** The trace context for the messages and events that the command publishes; null for none. */
     public final @Nullable String traceparent() {
         RequestSpan own = span;
-        return own == null ? Tracing.checked(sentTraceparent()) : own.traceparent();
+        return own == null ? RequestTracer.checked(sentTraceparent()) : own.traceparent();
     }
 
     final void traced(@Nullable RequestSpan started) {
@@ -305,7 +305,7 @@ public abstract class PendingReply implements AccessControl.Client, LoggedReques
     /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
     final boolean isLongRead() {
         CommandSpec known = command;
-        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(CommandFlag.NO_AUTH));
+        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
     }
 
     final boolean isRepeatable() {

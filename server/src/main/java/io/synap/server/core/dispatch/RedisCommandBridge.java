@@ -34,7 +34,7 @@ public interface RedisCommandBridge {
      * @return the reply in RESP3. It is complete unless the command continues in later turns of the event loop, which
      *     it never does in a shard transaction
      * @throws SynapException if the command is refused in this turn
-     * @throws LogFullException if nothing has happened, because the log has no capacity
+     * @throws WalFullException if nothing has happened, because the log has no capacity
      */
     CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client, Consumer<byte[]> check);
 

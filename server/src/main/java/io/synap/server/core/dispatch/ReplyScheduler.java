@@ -5,12 +5,12 @@ import io.synap.engine.family.DataTypeStore;
 import io.synap.extension.command.RetryAfterException;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.durability.LogSyncBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
+import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
-import io.synap.server.core.logging.LogContext;
+import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.ShardAccessor;
@@ -45,7 +45,7 @@ public final class ReplyScheduler {
     private final DataNode node;
     private final ShardAccessor access;
     private final CommandLimits limits;
-    private final LogSyncBarrier gate;
+    private final WalSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final WalBackpressureQueue waiting;
     private boolean inBatch;
@@ -57,7 +57,7 @@ public final class ReplyScheduler {
             DataNode node,
             ShardAccessor access,
             CommandLimits limits,
-            LogSyncBarrier gate,
+            WalSyncBarrier gate,
             ReplicaAckBarrier replicas) {
         this.timers = timers;
         this.loop = loop;
@@ -91,7 +91,7 @@ public final class ReplyScheduler {
         reply.reset();
         tick();
         access.beginCommand();
-        try (var _ = LogContext.of(reply)) {
+        try (var _ = RequestLoggingContext.of(reply)) {
             running = reply;
             reply.handle();
             if (reply.isMemoryShort() && !reply.isDeferred() && reply.isLongRead() && reply.isRepeatable()) {
@@ -104,7 +104,7 @@ public final class ReplyScheduler {
         } catch (HookPendingException asked) {
             await(reply, asked);
             return;
-        } catch (LogFullException full) {
+        } catch (WalFullException full) {
             if (waits(reply, this::runAgain)) {
                 return;
             }
@@ -221,7 +221,7 @@ public final class ReplyScheduler {
      * Answers in parts, one in each turn of the event loop. What the earlier parts have read may not be synced yet.
      * Between two parts the reply counts as memory of requests, and fails if there is not enough.
      */
-    public void defer(PendingReply reply, IncrementalReply slice) {
+    public void defer(PendingReply reply, SlicedReplyWriter slice) {
         noteSlice(reply);
         int size = reply.out().size();
         // The array of an output is up to twice as large as its content.
@@ -247,7 +247,7 @@ public final class ReplyScheduler {
         EventLoopTimeSlices.next(timers, () -> loop.execute(task));
     }
 
-    private void runSlice(PendingReply reply, IncrementalReply slice) {
+    private void runSlice(PendingReply reply, SlicedReplyWriter slice) {
         if (reply.isGone()) {
             reply.abandon();
             return;
@@ -255,7 +255,7 @@ public final class ReplyScheduler {
         tick();
         access.beginCommand();
         access.within(reply.session);
-        try (var _ = LogContext.of(reply)) {
+        try (var _ = RequestLoggingContext.of(reply)) {
             boolean done = slice.write(reply.out());
             if (reply.out().size() > limits.replyBytesMax() && !reply.writes()) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
@@ -264,7 +264,7 @@ public final class ReplyScheduler {
                 defer(reply, slice);
                 return;
             }
-        } catch (LogFullException full) {
+        } catch (WalFullException full) {
             noteSlice(reply);
             if (waits(reply, waited -> runSlice(waited, slice))) {
                 return;
@@ -316,13 +316,13 @@ public final class ReplyScheduler {
         }
         tick();
         access.beginCommand();
-        try (var _ = LogContext.of(reply)) {
+        try (var _ = RequestLoggingContext.of(reply)) {
             boolean written = poll.write(reply.out(), last);
             noteSlice(reply);
             if (!written) {
                 return false;
             }
-        } catch (LogFullException full) {
+        } catch (WalFullException full) {
             noteSlice(reply);
             if (waits(reply, waited -> resumePoll(waited, poll))) {
                 return true;
@@ -362,7 +362,7 @@ public final class ReplyScheduler {
                 reply.abandon();
                 return;
             }
-            try (var _ = LogContext.of(reply)) {
+            try (var _ = RequestLoggingContext.of(reply)) {
                 if (failure != null) {
                     fail(reply, failure);
                 } else {
@@ -478,7 +478,7 @@ public final class ReplyScheduler {
                 reply.retrySeconds = later.seconds();
             }
         } else {
-            try (var _ = LogContext.of(reply)) {
+            try (var _ = RequestLoggingContext.of(reply)) {
                 LOG.atError().addKeyValue("path", reply.label()).setCause(wrong).log("a request failed");
             }
             reply.fail(ErrorCode.INTERNAL, "an unexpected error; see the server's log for this request id");

@@ -35,13 +35,13 @@ public interface SubscriberConnection {
     int eventCapacity();
 
     /** Resumes the sink when there is space for events again. */
-    void resumeWhenWritable(ConnectionEventSink outlet);
+    void resumeWhenWritable(ConnectionSubscriptionSink outlet);
 
     /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
-    void resumeLater(ConnectionEventSink outlet);
+    void resumeLater(ConnectionSubscriptionSink outlet);
 
     /** Sends an event; it is encoded immediately. */
-    void event(ConnectionEventSink outlet, SubscriptionEvent event);
+    void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event);
 
     /** Sends the events when that log position is synced; 0 for immediately. */
     void flush(long position);

@@ -21,7 +21,7 @@ public interface SubscriberSession {
 
     /** The subscription of that name; null if it does not exist. */
     @Nullable
-    LiveSubscription find(String name);
+    SubscriptionHandle find(String name);
 
     /** Ends a subscription; false if it does not exist. */
     boolean unsubscribe(String name);

@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 
 /** Handlers for the subscription commands of a connection. Stateless. */
 public final class SubscriptionHandlers {
@@ -11,8 +11,8 @@ public final class SubscriptionHandlers {
     }
 
     private static void credit(CommandCall call) {
-        String name = call.payload().text(CommonFields.SUBSCRIPTION);
-        long more = IntegerArguments.inRange(call.payload(), CommonFields.CREDIT);
+        String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
+        long more = IntegerArguments.inRange(call.payload(), CommonCommandFields.CREDIT);
         long now = session(call).credit(name, more);
         call.out()
                 .beginObject()

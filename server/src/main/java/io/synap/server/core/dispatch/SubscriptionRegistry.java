@@ -1,11 +1,11 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
@@ -23,7 +23,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
     private static final int LISTED_PER_TURN = 256;
 
     private final SubscriberConnection connection;
-    private final Map<String, ConnectionEventSink> sinks = new LinkedHashMap<>();
+    private final Map<String, ConnectionSubscriptionSink> sinks = new LinkedHashMap<>();
     private int named;
 
     public SubscriptionRegistry(SubscriberConnection connection) {
@@ -50,11 +50,11 @@ public final class SubscriptionRegistry implements SubscriberSession {
             throw new IllegalArgumentException("not a call of this connection");
         }
         String name = name(call.arguments(), request.subscriptionName());
-        HeapLimit.check();
+        RetainedHeapLimit.check();
         request.subscriptionName(name);
-        ConnectionEventSink outlet = new ConnectionEventSink(
+        ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(request.commandName()), credit(call.arguments()));
-        LiveSubscription subscription = source.open(call, outlet);
+        SubscriptionHandle subscription = source.open(call, outlet);
         outlet.opened(subscription);
         sinks.put(name, outlet);
         request.subscribed(outlet);
@@ -65,16 +65,16 @@ public final class SubscriptionRegistry implements SubscriberSession {
     }
 
     /** Keeps a name for a subscription that a command opens in another group, until {@link #release}. */
-    public void reserve(String name, String command, LiveSubscription placeholder) {
-        ConnectionEventSink outlet = new ConnectionEventSink(
-                connection, name, ConnectionCommandCall.kindOf(command), ConnectionEventSink.UNBOUNDED);
+    public void reserve(String name, String command, SubscriptionHandle placeholder) {
+        ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
+                connection, name, ConnectionCommandCall.kindOf(command), ConnectionSubscriptionSink.UNBOUNDED);
         outlet.opened(placeholder);
         sinks.put(name, outlet);
     }
 
     /** Ends a subscription, wherever it is; false if it does not exist. */
     public boolean release(String name) {
-        ConnectionEventSink outlet = sinks.get(name);
+        ConnectionSubscriptionSink outlet = sinks.get(name);
         if (outlet != null) {
             outlet.withdraw();
         }
@@ -89,7 +89,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS,
                     "the connection has " + max + " subscriptions (websocket.subscriptions_max)"));
         }
-        String asked = arguments.textOrNull(CommonFields.SUBSCRIPTION);
+        String asked = arguments.textOrNull(CommonCommandFields.SUBSCRIPTION);
         if (asked == null && given != null) {
             return given;
         }
@@ -112,15 +112,15 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     /** The credit in events; negative for no limit. */
     public static long credit(RequestParameters arguments) {
-        if (!arguments.has(CommonFields.CREDIT)) {
-            return ConnectionEventSink.UNBOUNDED;
+        if (!arguments.has(CommonCommandFields.CREDIT)) {
+            return ConnectionSubscriptionSink.UNBOUNDED;
         }
-        return IntegerArguments.inRange(arguments, CommonFields.CREDIT);
+        return IntegerArguments.inRange(arguments, CommonCommandFields.CREDIT);
     }
 
     @Override
-    public @Nullable LiveSubscription find(String name) {
-        LiveSubscription found = peek(name);
+    public @Nullable SubscriptionHandle find(String name) {
+        SubscriptionHandle found = peek(name);
         if (found != null) {
             found.ensureHere();
         }
@@ -128,8 +128,8 @@ public final class SubscriptionRegistry implements SubscriberSession {
     }
 
     /** As {@link #find}, also for the placeholder of a subscription in another group. */
-    public @Nullable LiveSubscription peek(String name) {
-        ConnectionEventSink outlet = sinks.get(name);
+    public @Nullable SubscriptionHandle peek(String name) {
+        ConnectionSubscriptionSink outlet = sinks.get(name);
         return outlet == null ? null : outlet.subscription();
     }
 
@@ -138,10 +138,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
         return find(name) != null && release(name);
     }
 
-    /** See {@link LiveSubscription#follows}. */
+    /** See {@link SubscriptionHandle#follows}. */
     public boolean follow(PermissionDomain domain, byte[] name) {
         return sinks.values().stream()
-                .map(ConnectionEventSink::subscription)
+                .map(ConnectionSubscriptionSink::subscription)
                 .anyMatch(each -> each != null && each.follows(domain, name));
     }
 
@@ -153,7 +153,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     /** Adds credit; returns the total, or -1 if there is no limit. */
     public long credit(String name, long more) {
-        ConnectionEventSink outlet = sinks.get(name);
+        ConnectionSubscriptionSink outlet = sinks.get(name);
         if (outlet == null || find(name) == null) {
             throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
         }
@@ -162,7 +162,7 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     /** Lists all subscriptions, a few hundred in each turn of the event loop. */
     void list(CommandCall call) {
-        Iterator<ConnectionEventSink> all = new ArrayList<>(sinks.values()).iterator();
+        Iterator<ConnectionSubscriptionSink> all = new ArrayList<>(sinks.values()).iterator();
         call.out().beginObject().name("subscriptions").beginArray();
         call.defer(out -> {
             for (int i = 0; i < LISTED_PER_TURN && all.hasNext(); i++) {
@@ -178,8 +178,8 @@ public final class SubscriptionRegistry implements SubscriberSession {
 
     /** The connection is closed. */
     public void close() {
-        List<ConnectionEventSink> all = new ArrayList<>(sinks.values());
+        List<ConnectionSubscriptionSink> all = new ArrayList<>(sinks.values());
         sinks.clear();
-        all.forEach(ConnectionEventSink::close);
+        all.forEach(ConnectionSubscriptionSink::close);
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 
 /**
  * A path at which a client subscribes without sending a command. Its variable parts and its query are the arguments.
@@ -46,7 +46,7 @@ public record SubscriptionRoute(
         return new SubscriptionRoute(transport, command, otherTemplate, otherQuery, about, ApiDialect.SHORT, source);
     }
 
-    public Route route() {
-        return Route.get(template).about(about).inDialect(dialect).query(query);
+    public CommandRoute route() {
+        return CommandRoute.get(template).about(about).inDialect(dialect).query(query);
     }
 }

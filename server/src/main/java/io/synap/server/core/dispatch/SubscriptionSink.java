@@ -13,7 +13,7 @@ public interface SubscriptionSink {
 
     /**
      * The current event capacity. If there is no space, because credit is used up or the client reads too slowly,
-     * {@link LiveSubscription#resume} is called when there is space again.
+     * {@link SubscriptionHandle#resume} is called when there is space again.
      */
     int capacity();
 

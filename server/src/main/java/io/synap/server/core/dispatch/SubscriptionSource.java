@@ -7,11 +7,11 @@ import io.synap.server.core.value.RequestParameters;
 public interface SubscriptionSource {
     /**
      * Prepares a subscription from the arguments of the call. The argument {@code cursor} is that of the last event
-     * that the client has received. No event may be sent before {@link LiveSubscription#resume}.
+     * that the client has received. No event may be sent before {@link SubscriptionHandle#resume}.
      *
      * @throws SynapException if the request is invalid, or the source does not exist
      */
-    LiveSubscription open(CommandCall call, SubscriptionSink sink);
+    SubscriptionHandle open(CommandCall call, SubscriptionSink sink);
 
     /** The shards that a subscription with these arguments needs, if no name in its path tells them; bit i is shard i. */
     default long shards(RequestParameters arguments) {

@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
@@ -10,7 +10,7 @@ public final class UnsubscribeHandlers {
 
     /** Ends the subscription that the call names, and answers {@code {subscription, closed}}. */
     public static void close(CommandCall call) {
-        String name = call.payload().text(CommonFields.SUBSCRIPTION);
+        String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
         end(call.live(), name);
         call.out()
                 .beginObject()
@@ -23,7 +23,7 @@ public final class UnsubscribeHandlers {
 
     /** As {@link #close}, but answers {@code {success}}. */
     public static void leave(CommandCall call) {
-        end(call.live(), call.payload().text(CommonFields.SUBSCRIPTION));
+        end(call.live(), call.payload().text(CommonCommandFields.SUBSCRIPTION));
         call.out().beginObject().name("success").flag(true).endObject();
     }
 

@@ -2,18 +2,18 @@ package io.synap.server.core.durability;
 
 import io.synap.replication.NodePersistence;
 import io.synap.replication.log.LogCapacity;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.segment.SegmentNames;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.segment.WalSegmentNames;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricFamilies;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The metrics of the log and the snapshots. Thread-safe. */
-public final class PersistenceMetrics implements TrafficSource {
+public final class PersistenceMetrics implements RequestMetricSource {
     private static final String FSYNC = "log.fsync";
 
     private final Histogram fsyncs = Histogram.ofRequests();
@@ -29,14 +29,16 @@ public final class PersistenceMetrics implements TrafficSource {
 
     /** The size of the log on disk, without the space that is reserved for later records. */
     public static long logBytes(NodePersistence persistence) {
-        LogPosition end = persistence.log().storedEnd();
+        WalPosition end = persistence.log().storedEnd();
         long bytes = end.offset();
         long segment = end.segment();
         long size;
         do {
             segment--;
             // 0 for a file that does not exist: earlier segments were deleted after a snapshot.
-            size = SegmentNames.path(persistence.directory(), segment).toFile().length();
+            size = WalSegmentNames.path(persistence.directory(), segment)
+                    .toFile()
+                    .length();
             bytes += size;
         } while (size > 0);
         return bytes;

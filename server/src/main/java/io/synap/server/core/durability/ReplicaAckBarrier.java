@@ -25,16 +25,16 @@ public final class ReplicaAckBarrier {
             Comparator.<Waiter>comparingLong(each -> each.position).thenComparingLong(each -> each.number);
 
     /** The replica acks that an action needs. */
-    private record Level(int replicas, boolean onDisk) {}
+    private record AckRequirement(int replicas, boolean onDisk) {}
 
     /** A waiting action. */
     public final class Waiter {
         private final long position;
         private final long number;
-        private final Level level;
+        private final AckRequirement level;
         private final Runnable release;
 
-        private Waiter(long position, Level level, Runnable release) {
+        private Waiter(long position, AckRequirement level, Runnable release) {
             this.position = position;
             this.number = numbers++;
             this.level = level;
@@ -56,7 +56,7 @@ public final class ReplicaAckBarrier {
 
     private final @Nullable ReplicaRegistry replicas;
     private final Executor eventLoop;
-    private final Map<Level, TreeSet<Waiter>> waiters = new HashMap<>();
+    private final Map<AckRequirement, TreeSet<Waiter>> waiters = new HashMap<>();
     private long numbers;
     private int count;
     /** Whether there are waiters; read by the threads of replicas. */
@@ -106,7 +106,7 @@ public final class ReplicaAckBarrier {
      * them it waits until it is cancelled.
      */
     public Waiter await(long position, int wanted, boolean onDisk, Runnable release) {
-        Waiter waiter = new Waiter(position, new Level(wanted, onDisk), release);
+        Waiter waiter = new Waiter(position, new AckRequirement(wanted, onDisk), release);
         waiters.computeIfAbsent(waiter.level, level -> new TreeSet<>(ORDER)).add(waiter);
         count++;
         waiting = true;

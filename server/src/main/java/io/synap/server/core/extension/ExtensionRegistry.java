@@ -2,8 +2,8 @@ package io.synap.server.core.extension;
 
 import io.synap.extension.Extension;
 import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.command.CommandSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ public final class ExtensionRegistry {
             .orElseThrow()
             .extensions();
 
-    private static final Map<String, Set<StorageTrait>> TRAITS = new HashMap<>();
+    private static final Map<String, Set<ExtensionStorageFlag>> TRAITS = new HashMap<>();
 
     static {
         for (Extension extension : ALL) {
@@ -36,7 +36,7 @@ public final class ExtensionRegistry {
     }
 
     /** The names with this trait, with their prefix and without a project. */
-    public static Set<String> namesWith(StorageTrait trait) {
+    public static Set<String> namesWith(ExtensionStorageFlag trait) {
         Set<String> names = new HashSet<>();
         TRAITS.forEach((name, traits) -> {
             if (traits.contains(trait)) {
@@ -56,7 +56,7 @@ public final class ExtensionRegistry {
     }
 
     /** @param name without the prefix and the project */
-    public static Set<StorageTrait> traitsOf(String name) {
+    public static Set<ExtensionStorageFlag> traitsOf(String name) {
         return TRAITS.getOrDefault(name, Set.of());
     }
 }

@@ -21,7 +21,7 @@ public enum LimitHitCounter {
     WEBSOCKET_BUFFERS("websocket.buffers_bytes_max"),
     /** The part of the heap that requests can use. */
     REQUEST_MEMORY("request_memory"),
-    /** The part of the heap for everything else, see {@link HeapLimit}. */
+    /** The part of the heap for everything else, see {@link RetainedHeapLimit}. */
     HEAP("heap"),
     RATE("rate_limit"),
     LOGINS("logins"),

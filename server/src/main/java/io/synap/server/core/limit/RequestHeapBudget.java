@@ -86,13 +86,13 @@ public final class RequestHeapBudget {
         if (taken.get() + bytes > limit) {
             return false;
         }
-        HeapLimit.confirm();
+        RetainedHeapLimit.confirm();
         return takeUnlessWithheld(bytes, limit);
     }
 
     private boolean takeUnlessWithheld(long bytes, long limit) {
         // Small requests can always use an eighth, so that clients can remove what fills the heap.
-        long left = Math.max(bytesMax / 8, limit - HeapLimit.withheldBytes());
+        long left = Math.max(bytesMax / 8, limit - RetainedHeapLimit.withheldBytes());
         return taken.getAndUpdate(now -> now + bytes <= left ? now + bytes : now) + bytes <= left;
     }
 

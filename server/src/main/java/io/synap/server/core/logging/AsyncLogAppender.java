@@ -29,11 +29,11 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
     private final BlockingQueue<ILoggingEvent> waiting = new ArrayBlockingQueue<>(LINES_MAX);
     private final CountDownLatch stopping = new CountDownLatch(1);
-    private final LogLineOutput output;
-    private final LogLineCounters counts;
+    private final ServerLogOutput output;
+    private final ServerLogCounters counts;
     private final Thread writer = Thread.ofPlatform().name("synap-log").daemon().unstarted(this::run);
 
-    AsyncLogAppender(LoggerContext context, String name, LogLineOutput output, LogLineCounters counts) {
+    AsyncLogAppender(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
         this.output = output;
         this.counts = counts;
         setContext(context);
@@ -53,7 +53,7 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
             counts.add(0, 1);
             return;
         }
-        LogContext.capture(line, ((LoggerContext) getContext()).getMDCAdapter());
+        RequestLoggingContext.capture(line, ((LoggerContext) getContext()).getMDCAdapter());
         if (!waiting.offer(line)) {
             counts.add(0, 1);
         }

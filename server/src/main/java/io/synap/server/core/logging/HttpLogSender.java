@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Sends batches of JSON lines by POST. Confined to one thread. */
-final class HttpLogSender implements LogLineSender {
+final class HttpLogSender implements ServerLogSender {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** Wrong credentials can be replaced, and the other problems are temporary. */
@@ -23,7 +23,7 @@ final class HttpLogSender implements LogLineSender {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(TIMEOUT)
             .build();
-    private final JsonLineEncoder encoder = new JsonLineEncoder();
+    private final LogbackJsonEncoder encoder = new LogbackJsonEncoder();
     private final URI address;
     /** The address in messages: its query may contain a secret. */
     private final String collector;
@@ -51,7 +51,7 @@ final class HttpLogSender implements LogLineSender {
         try {
             status = client.send(request.build(), BodyHandlers.discarding()).statusCode();
         } catch (IOException failed) {
-            throw new IOException(collector + ": " + LogLineSender.reason(failed), failed);
+            throw new IOException(collector + ": " + ServerLogSender.reason(failed), failed);
         }
         if (status >= 500 || RETRIED.contains(status)) {
             throw new IOException(collector + " has answered with status " + status);

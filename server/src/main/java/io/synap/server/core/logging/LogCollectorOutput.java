@@ -11,15 +11,15 @@ import java.util.concurrent.TimeUnit;
  * Sends lines to a collector until it accepts them, and reports on standard error when it starts to fail, and when it
  * works again. Confined to the queue's thread.
  */
-final class LogCollectorOutput implements LogLineOutput {
+final class LogCollectorOutput implements ServerLogOutput {
     private static final long GATHER_MILLIS = 1000;
     private static final long PAUSE_MILLIS_MAX = 30_000;
 
-    private final LogLineSender sender;
+    private final ServerLogSender sender;
     private final LoggingErrorReporter notices;
     private boolean failing;
 
-    LogCollectorOutput(LogLineSender sender, LoggingErrorReporter notices) {
+    LogCollectorOutput(ServerLogSender sender, LoggingErrorReporter notices) {
         this.sender = sender;
         this.notices = notices;
     }
@@ -40,7 +40,7 @@ final class LogCollectorOutput implements LogLineOutput {
                 sender.send(lines);
                 works();
                 return lines.size();
-            } catch (LogLineSender.RefusedException refused) {
+            } catch (ServerLogSender.RefusedException refused) {
                 fails(refused);
                 return 0;
             } catch (IOException failed) {

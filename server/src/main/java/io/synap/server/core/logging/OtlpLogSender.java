@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>The library converts and sends the records, but does not queue them: {@link AsyncLogAppender} counts what it drops.
  */
-final class OtlpLogSender implements LogLineSender {
+final class OtlpLogSender implements ServerLogSender {
     private static final long SEND_SECONDS_MAX = 60;
 
     private final List<LogRecordData> records = new ArrayList<>();
@@ -92,11 +92,11 @@ final class OtlpLogSender implements LogLineSender {
         if (cause == null) {
             throw new RefusedException("the collector refuses them");
         }
-        throw new IOException(LogLineSender.reason(cause), cause);
+        throw new IOException(ServerLogSender.reason(cause), cause);
     }
 
     private void convert(ILoggingEvent line) {
-        SortedMap<String, Object> fields = LogLineFields.of(line);
+        SortedMap<String, Object> fields = ServerLogFields.of(line);
         LogRecordBuilder written = sdk.getSdkLoggerProvider()
                 .get(line.getLoggerName())
                 .logRecordBuilder()
@@ -125,9 +125,9 @@ final class OtlpLogSender implements LogLineSender {
 
     /** The trace of a line, which has its own place in a record. */
     private static Context trace(Map<String, Object> fields) {
-        Object trace = fields.remove(LogContext.TRACE_ID);
-        Object span = fields.remove(LogContext.SPAN_ID);
-        Object flags = fields.remove(LogContext.TRACE_FLAGS);
+        Object trace = fields.remove(RequestLoggingContext.TRACE_ID);
+        Object span = fields.remove(RequestLoggingContext.SPAN_ID);
+        Object flags = fields.remove(RequestLoggingContext.TRACE_FLAGS);
         if (trace == null || span == null || flags == null) {
             return Context.root();
         }

@@ -7,15 +7,15 @@ import io.synap.server.config.LoggingConfig;
 import io.synap.server.config.SynapConfig;
 
 /**
- * Configures logging with the defaults until {@link Logging#start} is called. Logback loads it as a service, and then
+ * Configures logging with the defaults until {@link LoggingSetup#start} is called. Logback loads it as a service, and then
  * does not search for an XML file, which would slow down the start.
  */
 public final class StartupLogConfigurator extends ContextAwareBase implements Configurator {
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         LoggingConfig defaults = SynapConfig.defaults().logging();
-        Logging.addQueue(context, new LogOutputFactory(context, defaults).standardError());
-        Logging.setLevels(context, defaults);
+        LoggingSetup.addQueue(context, new ServerLogOutputFactory(context, defaults).standardError());
+        LoggingSetup.setLevels(context, defaults);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 }

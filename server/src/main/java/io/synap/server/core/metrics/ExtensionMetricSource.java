@@ -2,7 +2,7 @@ package io.synap.server.core.metrics;
 
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.synap.extension.metrics.ExtensionMetrics;
-import io.synap.extension.metrics.MetricCollector;
+import io.synap.extension.metrics.MetricScrapeSink;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ public final class ExtensionMetricSource implements MetricSource {
     private final List<ExtensionMetrics> metrics;
     private final List<MetricSource> timers = new ArrayList<>();
 
-    private record FamilyCollector(MetricFamilies families) implements MetricCollector {
+    private record FamilyCollector(MetricFamilies families) implements MetricScrapeSink {
         @Override
         public void counter(String name, String help, Consumer<Samples> values) {
             families.counter(name, help, points -> values.accept(points::add));

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.LoggerFactory;
 
 /** Counts the warnings and errors in the server's log, by the class that logged them. Thread-safe. */
-final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent> implements TrafficSource {
+final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent> implements RequestMetricSource {
     private record Kind(String type, String severity) {}
 
     private final Map<Kind, LongAdder> counts = new ConcurrentHashMap<>();

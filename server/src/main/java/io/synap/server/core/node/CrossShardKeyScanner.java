@@ -1,8 +1,8 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
-import io.synap.engine.kv.EntryVisitor;
-import io.synap.engine.stream.RoomTables;
+import io.synap.engine.kv.KeyScanVisitor;
+import io.synap.engine.stream.ShardRoomIndex;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import java.util.function.Consumer;
@@ -16,10 +16,10 @@ public final class CrossShardKeyScanner {
     private static final int NUMBERS_PER_CALL_MAX = 4096;
 
     private final DataNode node;
-    private final LogPositionTracker progress;
+    private final WalPositionTracker progress;
     private final ShardAccessor reader;
 
-    CrossShardKeyScanner(DataNode node, LogPositionTracker progress, ShardAccessor reader) {
+    CrossShardKeyScanner(DataNode node, WalPositionTracker progress, ShardAccessor reader) {
         this.reader = reader;
         this.node = node;
         this.progress = progress;
@@ -29,12 +29,12 @@ public final class CrossShardKeyScanner {
      * Visits keys from a cursor; a scan starts with 0, and 0 is returned at its end. Every key that exists during the
      * whole scan is visited at least once. The visitor runs under a shard's lock.
      */
-    public long scan(long cursor, int countHint, EntryVisitor visitor) {
+    public long scan(long cursor, int countHint, KeyScanVisitor visitor) {
         return scan(cursor, countHint, visitor, room -> {});
     }
 
     /** Also visits the rooms that count as keys. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
-    public long scan(long cursor, int countHint, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+    public long scan(long cursor, int countHint, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int index = (int) (cursor & HashSlots.SHARDS - 1);
         Shard shard = node.shard(index);
         long inner = 0;
@@ -66,7 +66,7 @@ public final class CrossShardKeyScanner {
                 : 0;
     }
 
-    private long scanRooms(RoomTables rooms, long from, int countHint, Consumer<StreamRoom> visitor) {
+    private long scanRooms(ShardRoomIndex rooms, long from, int countHint, Consumer<StreamRoom> visitor) {
         long end = Math.min(rooms.numberEnd(), from + NUMBERS_PER_CALL_MAX);
         long number = from;
         for (int left = Math.max(1, countHint); left > 0 && number < end; number++) {
@@ -79,7 +79,7 @@ public final class CrossShardKeyScanner {
         return number < rooms.numberEnd() ? ROOMS | number : 0;
     }
 
-    private @Nullable StreamRoom randomRoom(RoomTables rooms, long random) {
+    private @Nullable StreamRoom randomRoom(ShardRoomIndex rooms, long random) {
         for (int i = 0; i < rooms.numberEnd(); i++) {
             StreamRoom room = rooms.byNumber(reader.database(), Math.floorMod(random + i, rooms.numberEnd()));
             if (room != null && reader.rooms().isKey(room)) {
@@ -104,12 +104,12 @@ public final class CrossShardKeyScanner {
     }
 
     /** Visits the key that the random bits select; none if there are no keys. */
-    public void randomEntry(long random, EntryVisitor visitor) {
+    public void randomEntry(long random, KeyScanVisitor visitor) {
         randomEntry(random, visitor, room -> {});
     }
 
     /** It can also visit a room that counts as a key. */
-    public void randomEntry(long random, EntryVisitor visitor, Consumer<StreamRoom> roomVisitor) {
+    public void randomEntry(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int first = (int) (random >>> 58);
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = first + i & HashSlots.SHARDS - 1;

@@ -11,13 +11,13 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.operation.TopicOperationCodec;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.FsyncListener;
 import io.synap.replication.log.LogCapacity;
-import io.synap.replication.log.RecordBuilder;
-import io.synap.replication.log.SyncListener;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.server.core.limit.TransactionSizeLimit;
@@ -46,7 +46,7 @@ public final class DataNode {
     /** The positions of shards are a cache line apart, because different threads write them. */
     private static final int STRIDE = 8;
 
-    final IdleDetector activity = new IdleDetector();
+    final ServerIdleDetector activity = new ServerIdleDetector();
 
     private final StorageEngine engine;
     private final ShardGroupTopology groups;
@@ -56,7 +56,7 @@ public final class DataNode {
     private final ShardTransactionLocks replaying;
     private final @Nullable WriteAheadLog log;
     private final boolean repliesAwaitSync;
-    private final MemoryBudget budget;
+    private final DataMemoryBudget budget;
     private final NodeClock time;
     private final RandomGenerator random;
     private final LongAdder evictedKeys = new LongAdder();
@@ -94,7 +94,7 @@ public final class DataNode {
             StorageEngine engine,
             @Nullable WriteAheadLog log,
             boolean repliesAwaitSync,
-            MemoryBudget budget,
+            DataMemoryBudget budget,
             NodeClock time,
             RandomGenerator random) {
         this.engine = engine;
@@ -118,7 +118,7 @@ public final class DataNode {
             StorageEngine engine,
             @Nullable WriteAheadLog log,
             boolean repliesAwaitSync,
-            MemoryBudget budget,
+            DataMemoryBudget budget,
             Clock clock,
             RandomGenerator random) {
         this(engine, log, repliesAwaitSync, budget, NodeClock.of(clock), random);
@@ -180,7 +180,7 @@ public final class DataNode {
         OperationWriter writer = new OperationWriter();
         try {
             long renewal = next == ReplicationRole.PRIMARY
-                    ? TopicCodec.encode(new TopicOperation.ResumeSessions(), writer)
+                    ? TopicOperationCodec.encode(new TopicOperation.ResumeSessions(), writer)
                     : 0;
             access.batches().changeAll(() -> role.set(next), renewal);
         } finally {
@@ -205,7 +205,7 @@ public final class DataNode {
      *
      * @throws IllegalStateException if an operation does not fit the state, which is undefined then
      */
-    public void replay(RecordBuilder record) {
+    public void replay(WalRecordBuilder record) {
         long set = 0;
         for (int i = 0; i < record.count(); i++) {
             set |= 1L << record.shard(i);
@@ -368,7 +368,7 @@ public final class DataNode {
         return clients;
     }
 
-    public MemoryBudget budget() {
+    public DataMemoryBudget budget() {
         return budget;
     }
 
@@ -396,15 +396,15 @@ public final class DataNode {
      * The operations after which a client can continue: those that were executed, in a cluster those that were
      * committed.
      */
-    public SequenceVector sequences() {
-        SequenceVector agreed = log == null ? null : log.sequences();
-        return agreed != null ? agreed : SequenceVector.applied(engine);
+    public ShardSequenceVector sequences() {
+        ShardSequenceVector agreed = log == null ? null : log.sequences();
+        return agreed != null ? agreed : ShardSequenceVector.applied(engine);
     }
 
     /**
      * Adds a listener that the log's writer calls after each fsync. It must only pass the call on to its own thread.
      */
-    public void onSynced(SyncListener listener) {
+    public void onSynced(FsyncListener listener) {
         if (log != null) {
             log.onSynced(listener);
         }

@@ -1,6 +1,6 @@
 package io.synap.server.core.node;
 
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
@@ -12,7 +12,7 @@ import io.synap.protocol.operation.OperationType;
  * Builds the ADVANCE operation. When it is logged, it contains the names of the removed keys for readers of the log.
  * Confined to the thread of its accessor, which reuses it.
  */
-final class ExpiryOperationBuilder implements ValueSink {
+final class ExpiryOperationBuilder implements OperationResultSink {
     /** A step ends when the names have this size, so that log records stay small. */
     private static final int NAMES_BYTES_MAX = 16 * 1024;
 
@@ -24,12 +24,12 @@ final class ExpiryOperationBuilder implements ValueSink {
             PREFIX_BYTES + NAMES_BYTES_MAX + LENGTH_BYTES + EncodedOperation.KEY_BYTES_MAX;
 
     private final NativeBuffer buffer = new NativeBuffer(1024);
-    private final ValueSink fields;
+    private final OperationResultSink fields;
     private int used;
     private int database;
 
     /** @param fields receives the hashes whose fields expire */
-    ExpiryOperationBuilder(ValueSink fields) {
+    ExpiryOperationBuilder(OperationResultSink fields) {
         this.fields = fields;
     }
 

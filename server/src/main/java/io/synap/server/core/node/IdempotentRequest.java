@@ -2,9 +2,9 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionPrefix;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 
 /**
  * A request of a session that is being executed. It numbers the request's operations: a repeated request executes the
@@ -12,7 +12,7 @@ import io.synap.protocol.operation.SessionPrefix;
  * request's handler starts.
  */
 public final class IdempotentRequest {
-    private final SessionId session;
+    private final IdempotencySessionId session;
     private final long number;
     private final long answeredBelow;
     private int parts;
@@ -21,7 +21,7 @@ public final class IdempotentRequest {
      * @param answeredBelow requests below this number have been answered; 0 if unknown
      * @throws SynapException INVALID_ARGUMENT
      */
-    public IdempotentRequest(SessionId session, long number, long answeredBelow) {
+    public IdempotentRequest(IdempotencySessionId session, long number, long answeredBelow) {
         if (session.isNone()) {
             throw invalid("a request with a number needs the ID of a session");
         }
@@ -45,22 +45,22 @@ public final class IdempotentRequest {
 
     /** Makes sure that the request can have this number of further operations. */
     void ensureParts(int more) {
-        if (more > SessionLimits.PART_MAX + 1 - parts) {
-            throw invalid("a request in a session has at most " + (SessionLimits.PART_MAX + 1) + " operations");
+        if (more > IdempotencyLimits.PART_MAX + 1 - parts) {
+            throw invalid("a request in a session has at most " + (IdempotencyLimits.PART_MAX + 1) + " operations");
         }
     }
 
     /**
      * Copies an operation and adds the request's next number. The target must have space for {@link
-     * SessionPrefix#BYTES} more bytes.
+     * IdempotencyHeader#BYTES} more bytes.
      */
     void stamp(long operation, long target) {
         ensureParts(1);
-        SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
+        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
     }
 
     /** As {@link #stamp}, for the one operation that stands for the whole request. */
     void stampWhole(long operation, long target) {
-        SessionPrefix.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
+        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
     }
 }

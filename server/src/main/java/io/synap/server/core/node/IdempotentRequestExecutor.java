@@ -6,10 +6,10 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.OperationCodec;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionPrefix;
-import io.synap.protocol.operation.SystemOperation;
+import io.synap.protocol.operation.ShardControlOperation;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdempotentRequestExecutor {
     /** The space that the log needs for a reply. */
-    public static final int LOG_BYTES = SessionLimits.RESULT_BYTES_MAX + 128;
+    public static final int LOG_BYTES = IdempotencyLimits.RESULT_BYTES_MAX + 128;
 
     private final ShardAccessor access;
     private final NativeBuffer buffer = new NativeBuffer(512);
@@ -85,11 +85,11 @@ public final class IdempotentRequestExecutor {
     }
 
     private long operation(IdempotentRequest request, String command, byte[] reply) {
-        Bytes kept = reply.length > SessionLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
-        var operation = new SystemOperation.Remember(command.hashCode(), kept);
+        Bytes kept = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
+        var operation = new ShardControlOperation.Remember(command.hashCode(), kept);
         long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);
-        var _ = OperationCodec.encode(operation, target + SessionPrefix.BYTES);
-        request.stampWhole(target + SessionPrefix.BYTES, target);
+        var _ = OperationCodec.encode(operation, target + IdempotencyHeader.BYTES);
+        request.stampWhole(target + IdempotencyHeader.BYTES, target);
         return target;
     }
 }

@@ -6,9 +6,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.IdempotencyHeader;
+import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.operation.SessionLimits;
-import io.synap.protocol.operation.SessionPrefix;
 import io.synap.server.core.limit.LimitHitCounter;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ final class IdempotentWriteStamper {
         if (request == null) {
             return operation;
         }
-        long target = scratch.ensure(EncodedOperation.length(operation) + (long) SessionPrefix.BYTES, 0);
+        long target = scratch.ensure(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES, 0);
         request.stamp(operation, target);
         return target;
     }
@@ -54,7 +54,8 @@ final class IdempotentWriteStamper {
         batch.clear();
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            request.stamp(operation, batch.reserve(EncodedOperation.length(operation) + (long) SessionPrefix.BYTES));
+            request.stamp(
+                    operation, batch.reserve(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES));
         }
         return batch;
     }
@@ -138,7 +139,7 @@ final class IdempotentWriteStamper {
 
     /** The error for a request that violates a rule of sessions. */
     static SynapException refusal(RequestStatus standing, long operation) {
-        String request = "number " + SessionPrefix.number(operation) + " of this session ";
+        String request = "number " + IdempotencyHeader.number(operation) + " of this session ";
         return switch (standing) {
             case ANOTHER ->
                 new SynapException(
@@ -148,7 +149,8 @@ final class IdempotentWriteStamper {
                 new SynapException(
                         ErrorCode.SESSION_NUMBER_PASSED,
                         request + "is no longer remembered, and may have been executed: it is below 'answered_below', "
-                                + SessionLimits.WINDOW + " or more below the highest, or newer results took its place");
+                                + IdempotencyLimits.WINDOW
+                                + " or more below the highest, or newer results took its place");
             case TOO_MANY -> LimitHitCounter.SESSIONS.refuses(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
             case NEW, DONE -> throw new IllegalArgumentException("it is not refused");
         };

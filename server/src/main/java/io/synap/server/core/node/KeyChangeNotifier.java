@@ -1,6 +1,6 @@
 package io.synap.server.core.node;
 
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
@@ -40,7 +40,7 @@ public final class KeyChangeNotifier {
     private final AtomicInteger evicted = new AtomicInteger();
 
     /** For ADVANCE, which does not list the hashes whose fields it removes. */
-    final ValueSink expiredFields = new ValueSink() {
+    final OperationResultSink expiredFields = new OperationResultSink() {
         @Override
         public void value(long entry) {}
 

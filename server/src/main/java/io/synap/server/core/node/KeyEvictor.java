@@ -33,7 +33,7 @@ final class KeyEvictor {
     private static final int BEYOND_NEED_MAX = 500;
 
     private final DataNode node;
-    private final MemoryBudget budget;
+    private final DataMemoryBudget budget;
     private final RandomGenerator random;
     private final LongAdder evicted;
     private final NativeBuffer scratch = new NativeBuffer(1024);

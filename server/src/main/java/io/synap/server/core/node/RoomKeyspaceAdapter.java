@@ -2,7 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyOperationExecutor;
 import io.synap.engine.stream.RoomTable;
 import io.synap.engine.stream.StreamRoom;
@@ -115,7 +115,7 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** Executes an operation that a room was in the way of. */
-    OperationOutcome write(int index, long operation, ValueSink sink, OperationOutcome outcome) {
+    OperationOutcome write(int index, long operation, OperationResultSink sink, OperationOutcome outcome) {
         access.begin(1L << index | withExclusiveGroups(EncodedOperation.database(operation)));
         try {
             StreamRoom room = conflictingRoom(access.shard(index), operation);

@@ -4,7 +4,7 @@ import io.synap.engine.CpuCachePrefetcher;
 import io.synap.engine.Shard;
 import io.synap.engine.ShardLock;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -52,15 +52,15 @@ public final class ShardAccessor {
     private final NativeBuffer scratch = NativeBuffer.uncounted(64 * 1024);
     private final ExpiryOperationBuilder expired;
     private final IdempotentWriteStamper session;
-    private final LogWriterWaker waker;
+    private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
     private final ShardBatchWriter batches;
     private final @Nullable WriteAheadLog log;
-    private final LogSpaceGuard space;
+    private final WalSpaceGuard space;
     private @Nullable ShardTransaction spare;
 
     final DataNode node;
-    final LogPositionTracker progress;
+    final WalPositionTracker progress;
     ShardTransaction transaction;
     /** That of {@link #transaction}. */
     private KeyspaceNotificationRecorder notifications;
@@ -95,15 +95,15 @@ public final class ShardAccessor {
     ShardAccessor(DataNode node, WriteAdmissionControl admission) {
         this.node = node;
         this.time = new BatchClock(node.time());
-        this.progress = new LogPositionTracker(node);
+        this.progress = new WalPositionTracker(node);
         this.keys = new CrossShardKeyScanner(node, progress, this);
         this.transaction = new ShardTransaction(node);
         this.notifications = transaction.notifications;
         this.log = node.log();
-        this.space = new LogSpaceGuard(log);
+        this.space = new WalSpaceGuard(log);
         this.admission = admission;
         this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
-        this.waker = new LogWriterWaker(log, node.repliesAwaitSync());
+        this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.batches = new ShardBatchWriter(node, this, admission, session);
@@ -690,7 +690,7 @@ public final class ShardAccessor {
      *
      * @throws SynapException OUT_OF_MEMORY if it does not fit, or as {@link DataNode#refusal}; then nothing has changed
      */
-    public OperationOutcome write(long operation, ValueSink sink) {
+    public OperationOutcome write(long operation, OperationResultSink sink) {
         node.ensureServing();
         ensureLogSpace();
         int index = DataNode.shardIndex(operation);
@@ -718,7 +718,7 @@ public final class ShardAccessor {
     }
 
     /** As {@link #write}, for operations without a key and those that have no memory limit. */
-    OperationOutcome writeTo(int index, long operation, ValueSink sink) {
+    OperationOutcome writeTo(int index, long operation, OperationResultSink sink) {
         Shard shard = node.shard(index);
         boolean meetsRoom = false;
         if (isOfGroup(operation)) {
@@ -816,7 +816,7 @@ public final class ShardAccessor {
         node.ensureServing();
         Shard shard = node.shard(index);
         try {
-            shard.apply(operation, now, outcome, ValueSink.NONE);
+            shard.apply(operation, now, outcome, OperationResultSink.NONE);
             append(shard, operation);
         } catch (Throwable fault) {
             throw node.fault(fault);
@@ -824,7 +824,7 @@ public final class ShardAccessor {
     }
 
     /** @param stays see {@link ShardTransaction#add} */
-    OperationOutcome applyInTransaction(Shard shard, long operation, ValueSink sink, boolean stays) {
+    OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean stays) {
         notifications.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
             transaction.add(shard, operation, stays || log == null);
@@ -844,7 +844,7 @@ public final class ShardAccessor {
         node.activity.report();
     }
 
-    /** Makes this the accessor of an event loop. See {@link LogWriterWaker#coalesceOn}. */
+    /** Makes this the accessor of an event loop. See {@link WalWriterWaker#coalesceOn}. */
     public void coalesceWakeUpsOn(Executor loop) {
         mayBlock = false;
         waker.coalesceOn(loop);
@@ -888,7 +888,7 @@ public final class ShardAccessor {
     }
 
     /** For callers that need no value. */
-    public static ValueSink noSink() {
-        return ValueSink.NONE;
+    public static OperationResultSink noSink() {
+        return OperationResultSink.NONE;
     }
 }

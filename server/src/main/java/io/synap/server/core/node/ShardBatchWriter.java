@@ -1,7 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
@@ -75,7 +75,7 @@ public final class ShardBatchWriter {
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
-                var _ = access.applyInTransaction(node.shardOf(operation), operation, ValueSink.NONE, stays);
+                var _ = access.applyInTransaction(node.shardOf(operation), operation, OperationResultSink.NONE, stays);
             }
         } catch (Throwable fault) {
             throw node.fault(fault);
@@ -119,7 +119,7 @@ public final class ShardBatchWriter {
         long sum = 0;
         for (long rest = shards; rest != 0; rest &= rest - 1) {
             OperationOutcome outcome = access.applyInTransaction(
-                    node.shard(Long.numberOfTrailingZeros(rest)), operation, ValueSink.NONE, false);
+                    node.shard(Long.numberOfTrailingZeros(rest)), operation, OperationResultSink.NONE, false);
             sum += outcome.applied() ? outcome.number() : 0;
         }
         return sum;

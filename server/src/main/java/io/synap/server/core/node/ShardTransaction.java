@@ -3,11 +3,11 @@ package io.synap.server.core.node;
 import io.synap.engine.Shard;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.NativeBuffer;
-import io.synap.protocol.memory.NativeHeap;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ public final class ShardTransaction {
 
     final ShardTransactionLocks locks;
     final KeyspaceNotificationRecorder notifications;
-    final RecordBuilder record = new RecordBuilder();
+    final WalRecordBuilder record = new WalRecordBuilder();
 
     /** The number of calls of {@link ShardAccessor#begin} without a commit. */
     int depth;
@@ -85,7 +85,7 @@ public final class ShardTransaction {
     private long copy(long operation, int length) {
         if (length > end - next) {
             long bytes = Math.max(CHUNK_BYTES, length);
-            next = NativeHeap.allocate(bytes);
+            next = MallocAllocator.allocate(bytes);
             end = next + bytes;
             chunks.add(next);
         }
@@ -130,7 +130,7 @@ public final class ShardTransaction {
         next = kept.address();
         end = next + KEPT_BYTES;
         if (!chunks.isEmpty()) {
-            chunks.forEach(NativeHeap::free);
+            chunks.forEach(MallocAllocator::free);
             chunks.clear();
         }
         record.begin(0);

@@ -8,7 +8,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class SystemRecordService implements AutoCloseable {
     /** Stands for every version, also that of a missing record. */
-    public static final long ANY_VERSION = RecordOperation.ANY_VERSION;
+    public static final long ANY_VERSION = SystemRecordOperation.ANY_VERSION;
 
     public static final int NAME_BYTES_MAX = 1024;
-    public static final int VALUE_BYTES_MAX = RecordOperation.VALUE_BYTES_MAX;
+    public static final int VALUE_BYTES_MAX = SystemRecordOperation.VALUE_BYTES_MAX;
 
     /** The maximum size of all records. They lie on the heap, which has 64 MiB in a small container. */
     static final long BYTES_MAX = 16L << 20;
@@ -115,12 +115,12 @@ public final class SystemRecordService implements AutoCloseable {
         if (value.length() > VALUE_BYTES_MAX) {
             throw new SynapException(ErrorCode.VALUE_TOO_LARGE, "a record has at most " + VALUE_BYTES_MAX + " bytes");
         }
-        return write(new RecordOperation.Put(checked(name), value, expectedVersion));
+        return write(new SystemRecordOperation.Put(checked(name), value, expectedVersion));
     }
 
     /** Removes a record, if it exists; otherwise as {@link #put}. */
     public CompletionStage<Long> remove(String name, long expectedVersion) {
-        return write(new RecordOperation.Remove(checked(name), expectedVersion));
+        return write(new SystemRecordOperation.Remove(checked(name), expectedVersion));
     }
 
     private static Bytes checked(String name) {
@@ -140,7 +140,7 @@ public final class SystemRecordService implements AutoCloseable {
         listeners.add(listener);
     }
 
-    private CompletionStage<Long> write(RecordOperation change) {
+    private CompletionStage<Long> write(SystemRecordOperation change) {
         CompletableFuture<Long> done = new CompletableFuture<>();
         if (pending.incrementAndGet() > PENDING_MAX) {
             pending.decrementAndGet();
@@ -161,7 +161,7 @@ public final class SystemRecordService implements AutoCloseable {
         return done;
     }
 
-    private long execute(RecordOperation change) throws InterruptedException {
+    private long execute(SystemRecordOperation change) throws InterruptedException {
         ShardAccessor own = access();
         operation.clear();
         operation.add(change);
@@ -194,8 +194,8 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     /** Records that exist can always be replaced, so that an account can be disabled at the limit too. */
-    private void ensureSize(RecordOperation change) {
-        if (change instanceof RecordOperation.Put put && find(put.name().toArray()) == null) {
+    private void ensureSize(SystemRecordOperation change) {
+        if (change instanceof SystemRecordOperation.Put put && find(put.name().toArray()) == null) {
             long used = 0;
             for (int index = 0; index < HashSlots.SHARDS; index++) {
                 used += node.shard(index).records().usedBytes();

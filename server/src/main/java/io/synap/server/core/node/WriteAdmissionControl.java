@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.server.core.limit.LimitHitCounter;
@@ -38,7 +38,7 @@ final class WriteAdmissionControl {
     private static final int ROUNDS_MAX = 4;
 
     /** The overcommit limit of a transaction that has written, if nothing can be evicted for it. */
-    private static final long OVERDRAFT_BYTES_MAX = 64L << 20;
+    private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
 
     /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
     private static final long PLENTY_BYTES = 256L << 20;
@@ -49,7 +49,7 @@ final class WriteAdmissionControl {
 
     private final @Nullable WriteAheadLog log;
     private final DataNode node;
-    private final MemoryBudget budget;
+    private final DataMemoryBudget budget;
     private final KeyEvictor eviction;
     /** The free memory in bytes; {@link #NOTHING} while the disk is full. */
     private long free = Long.MAX_VALUE;
@@ -128,7 +128,7 @@ final class WriteAdmissionControl {
             return;
         }
         boolean ofKeys = isOfKeys(operation);
-        long overdraft = !ofKeys && LogsMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
+        long overdraft = !ofKeys && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
                 ? budget.logs().admit(operation, node, eviction, access)
                 : 0;
         if (!fits(need, ofKeys)) {
@@ -241,7 +241,7 @@ final class WriteAdmissionControl {
             return false;
         }
         if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if (transaction.written == 0 || transaction.overcommit + need > OVERDRAFT_BYTES_MAX) {
+            if (transaction.written == 0 || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
                 return false;
             }
             transaction.overcommit += need;
@@ -349,7 +349,7 @@ final class WriteAdmissionControl {
                 base(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
             case OperationType.QUEUE_PUBLISH ->
                 EncodedOperation.valueLength(operation)
-                        + (long) QueueCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
+                        + (long) QueueOperationCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
             default -> base(operation);
         };
     }

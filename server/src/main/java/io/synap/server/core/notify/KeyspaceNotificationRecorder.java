@@ -2,9 +2,9 @@ package io.synap.server.core.notify;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.PermissionDomain;
@@ -14,7 +14,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.replication.log.RecordBuilder;
+import io.synap.replication.log.WalRecordBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -57,7 +57,7 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** As {@link Shard#apply}; {@link #commit} follows. */
-    public void apply(Shard shard, long operation, long now, OperationOutcome outcome, ValueSink sink) {
+    public void apply(Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         wanted = notifications.wanted();
         if (wanted == 0) {
             shard.apply(operation, now, outcome, sink);
@@ -67,18 +67,18 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** Applies a record that the primary has logged, as {@link Shard#replay}; {@link #commit} follows. */
-    public void replay(RecordBuilder record, IntFunction<Shard> shards, ValueSink ofAdvance) {
+    public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink ofAdvance) {
         wanted = notifications.wanted();
         for (int i = 0; i < record.count(); i++) {
             Shard shard = shards.apply(record.shard(i));
             long operation = record.operation(i);
-            ValueSink plain = isAdvance(operation) ? ofAdvance : ValueSink.NONE;
+            OperationResultSink plain = isAdvance(operation) ? ofAdvance : OperationResultSink.NONE;
             if (wanted == 0) {
                 shard.replay(record.sequence(i), record.time(), operation, replayed, plain);
                 continue;
             }
             capturePriorState(shard, operation, record.time());
-            ValueSink sink = isAdvance(operation) ? expired.before(plain) : plain;
+            OperationResultSink sink = isAdvance(operation) ? expired.before(plain) : plain;
             shard.replay(record.sequence(i), record.time(), operation, replayed, sink);
             note(shard, operation, replayed);
         }
@@ -137,7 +137,8 @@ public final class KeyspaceNotificationRecorder {
         copy = null;
     }
 
-    private void applyAndNote(Shard shard, long operation, long now, OperationOutcome outcome, ValueSink sink) {
+    private void applyAndNote(
+            Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         capturePriorState(shard, operation, now);
         shard.apply(operation, now, outcome, isAdvance(operation) ? expired.before(sink) : sink);
         note(shard, operation, outcome);
@@ -185,7 +186,7 @@ public final class KeyspaceNotificationRecorder {
 
     private int consumerCount(Shard shard, long operation) {
         StreamRoom room = room(shard);
-        RoomGroups groups = room == null ? null : room.groups();
+        RoomConsumerGroups groups = room == null ? null : room.groups();
         if (groups == null) {
             return 0;
         }
@@ -387,10 +388,10 @@ public final class KeyspaceNotificationRecorder {
     }
 
     /** Records the keys that ADVANCE deletes, and passes them to the operation's sink. */
-    private final class ExpiredKeys implements ValueSink {
-        private ValueSink next = ValueSink.NONE;
+    private final class ExpiredKeys implements OperationResultSink {
+        private OperationResultSink next = OperationResultSink.NONE;
 
-        ValueSink before(ValueSink sink) {
+        OperationResultSink before(OperationResultSink sink) {
             next = sink;
             return this;
         }

@@ -44,7 +44,7 @@ final class PerformanceAssessment {
     record Finding(
             String metric, @Nullable String operation, String level, double value, int threshold, String summary) {}
 
-    final SampleWindow window;
+    final PerformanceSampleWindow window;
     final List<Resource> resources = new ArrayList<>();
     final List<Operation> operations = new ArrayList<>();
     /** The worst first. */
@@ -52,10 +52,12 @@ final class PerformanceAssessment {
 
     private final PerformanceConfig config;
     /** The metrics with enough samples for a threshold check. */
-    private final List<Metric> judged = new ArrayList<>();
+    private final List<Metric> evaluated = new ArrayList<>();
 
     PerformanceAssessment(
-            PerformanceConfig config, SampleWindow window, Map<String, LatencyBaselines.Baseline> baselines) {
+            PerformanceConfig config,
+            PerformanceSampleWindow window,
+            Map<String, LatencyBaselines.Baseline> baselines) {
         this.config = config;
         this.window = window;
         PerformanceProbe.Reading now = window.to().server();
@@ -97,7 +99,7 @@ final class PerformanceAssessment {
     private String judge(String name, double exact, int threshold, String sentence) {
         double percent = hundredths(exact);
         String summary = sentence.replace("%s", text(percent) + " %");
-        judged.add(new Metric(name, new TreeMap<>(Map.of("metric", name)), percent, threshold, summary));
+        evaluated.add(new Metric(name, new TreeMap<>(Map.of("metric", name)), percent, threshold, summary));
         if (percent <= threshold) {
             return OK;
         }
@@ -107,7 +109,7 @@ final class PerformanceAssessment {
     }
 
     private void operation(
-            String name, SampleWindow.Durations durations, LatencyBaselines.@Nullable Baseline baseline) {
+            String name, PerformanceSampleWindow.Durations durations, LatencyBaselines.@Nullable Baseline baseline) {
         long count = durations.values().count();
         double mean = durations.meanMillis();
         Double change = null;
@@ -138,7 +140,7 @@ final class PerformanceAssessment {
     private String regression(String name, double change, String summary) {
         List<Integer> steps = List.of(config.warningPercent(), config.errorPercent(), config.criticalPercent());
         SortedMap<String, String> labels = new TreeMap<>(Map.of("metric", REGRESSION, "operation", name));
-        judged.add(new Metric(REGRESSION, labels, change, config.warningPercent(), summary));
+        evaluated.add(new Metric(REGRESSION, labels, change, config.warningPercent(), summary));
         for (int step = steps.size(); step > 0; step--) {
             if (change > steps.get(step - 1)) {
                 findings.add(new Finding(REGRESSION, name, LEVELS.get(step), change, steps.get(step - 1), summary));
@@ -150,7 +152,7 @@ final class PerformanceAssessment {
 
     /** For rules: the server's metrics, and each series of the custom metrics. */
     List<Metric> metricValues() {
-        List<Metric> all = new ArrayList<>(judged);
+        List<Metric> all = new ArrayList<>(evaluated);
         for (CustomMetrics.Metric metric : window.to().custom()) {
             boolean isGauge = metric.type().equals(CustomMetrics.GAUGE);
             boolean isHistogram = metric.type().equals(CustomMetrics.HISTOGRAM);

@@ -70,7 +70,8 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private volatile @Nullable Health health;
 
     // Guarded by this.
-    private final Deque<SampleWindow.Sample> samples = new ArrayDeque<>(List.of(SampleWindow.Sample.START));
+    private final Deque<PerformanceSampleWindow.Sample> samples =
+            new ArrayDeque<>(List.of(PerformanceSampleWindow.Sample.START));
     private final Deque<Point> history = new ArrayDeque<>();
     private boolean isFailing;
 
@@ -105,7 +106,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
 
     synchronized void sample() {
         try {
-            SampleWindow step = new SampleWindow(samples.getLast(), read());
+            PerformanceSampleWindow step = new PerformanceSampleWindow(samples.getLast(), read());
             PerformanceProbe.Reading now = step.to().server();
             samples.add(step.to());
             history.add(new Point(
@@ -132,17 +133,17 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         }
     }
 
-    private SampleWindow.Sample read() {
-        return new SampleWindow.Sample(clock.millis(), probe.read(), custom.all());
+    private PerformanceSampleWindow.Sample read() {
+        return new PerformanceSampleWindow.Sample(clock.millis(), probe.read(), custom.all());
     }
 
-    private synchronized SampleWindow window() {
+    private synchronized PerformanceSampleWindow window() {
         ensureEnabled();
-        return new SampleWindow(samples.getFirst(), read());
+        return new PerformanceSampleWindow(samples.getFirst(), read());
     }
 
     private PerformanceAssessment assess() {
-        SampleWindow window = window();
+        PerformanceSampleWindow window = window();
         return new PerformanceAssessment(
                 config, window, baselines.all(window.to().custom()));
     }
@@ -235,7 +236,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     private static Map<String, Object> head(PerformanceAssessment now) {
-        SampleWindow window = now.window;
+        PerformanceSampleWindow window = now.window;
         Map<String, Object> head = new LinkedHashMap<>();
         head.put("status", now.status());
         head.put("time_ms", window.to().millis());

@@ -5,11 +5,11 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.metrics.HistogramSnapshot;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.metrics.ProcessMetrics;
-import io.synap.server.core.metrics.Telemetry;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Reads the counters of the server and the state of its machine for the performance monitor. Thread-safe. */
 public final class ServerPerformanceProbe implements PerformanceProbe {
-    private final Telemetry telemetry;
+    private final MetricSourceRegistry telemetry;
     private final DataNode node;
     private final Optional<Path> data;
     private final List<Long> loopThreads = new CopyOnWriteArrayList<>();
@@ -33,7 +33,7 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
 
     /** @param data the data directory; empty without persistence */
     public ServerPerformanceProbe(
-            Telemetry telemetry, DataNode node, Iterable<EventExecutor> loops, Optional<Path> data) {
+            MetricSourceRegistry telemetry, DataNode node, Iterable<EventExecutor> loops, Optional<Path> data) {
         this.telemetry = telemetry;
         this.node = node;
         this.data = data;
@@ -50,7 +50,7 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
     public Reading read() {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        MemoryBudget budget = node.budget();
+        DataMemoryBudget budget = node.budget();
         Space all = new Space(budget.usedBytes(), budget.maxBytes());
         Space messages = new Space(node.engine().familyBytes(), budget.familiesMaxBytes());
         // Messages have a limit of their own, and are never evicted.
@@ -58,8 +58,8 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
         boolean showsMessages = messages.maxBytes() > 0 && (evictsKeys || messages.percent() > all.percent());
         return new Reading(
                 System.nanoTime() - startNanos,
-                telemetry.traffic().mapToLong(TrafficSource::requests).sum(),
-                telemetry.traffic().mapToLong(TrafficSource::faults).sum() + refused() - refusedBefore,
+                telemetry.traffic().mapToLong(RequestMetricSource::requests).sum(),
+                telemetry.traffic().mapToLong(RequestMetricSource::faults).sum() + refused() - refusedBefore,
                 durations(),
                 new Work(
                         TimeUnit.MILLISECONDS.toNanos(

@@ -18,7 +18,7 @@ final class FlameGraph {
     private FlameGraph() {}
 
     /** @param facts what the page says about the recording */
-    static String page(ObjectNode facts, CallTree tree) {
+    static String page(ObjectNode facts, ProfileCallTree tree) {
         Map<String, Integer> names = new LinkedHashMap<>();
         StringJoiner nodes = new StringJoiner(",", "[", "]");
         list(tree.root(), names, nodes);
@@ -29,7 +29,7 @@ final class FlameGraph {
     }
 
     /** Three numbers for each node, parents first: its name, its own weight, its number of children. */
-    private static void list(CallTree.Node node, Map<String, Integer> names, StringJoiner nodes) {
+    private static void list(ProfileCallTree.Node node, Map<String, Integer> names, StringJoiner nodes) {
         names.putIfAbsent(node.name, names.size());
         nodes.add(names.get(node.name) + "," + node.self + "," + node.children.size());
         node.children.values().forEach(child -> list(child, names, nodes));

@@ -46,7 +46,7 @@ public final class Profiler {
     /** The reader of a recording holds the stacks of two chunks on the heap, up to 10 KB for each sample. */
     private static final int CHUNK_SAMPLES_MAX = RecordedProfile.heapShare(128 << 10, 2000);
 
-    private final JfrSampler sampler;
+    private final JfrSampleType sampler;
     private final Duration duration;
     private final boolean withCollapsed;
     private final CountDownLatch cancelled = new CountDownLatch(1);
@@ -54,9 +54,9 @@ public final class Profiler {
     /** @throws SynapException INVALID_ARGUMENT unless the event is cpu, java or alloc */
     public Profiler(String event, Duration duration, boolean withCollapsed) {
         this.sampler = switch (event) {
-            case "cpu" -> JfrSampler.ofCpu();
-            case "java" -> JfrSampler.EXECUTION;
-            case "alloc" -> JfrSampler.ALLOCATION;
+            case "cpu" -> JfrSampleType.ofCpu();
+            case "java" -> JfrSampleType.EXECUTION;
+            case "alloc" -> JfrSampleType.ALLOCATION;
             default -> throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'event' must be cpu, java or alloc");
         };
         this.duration = duration;
@@ -129,7 +129,7 @@ public final class Profiler {
         int cores = Runtime.getRuntime().availableProcessors();
         long intervalMillis = Math.max(INTERVAL_MILLIS_MIN, Math.ceilDiv(1000 * cores, CHUNK_SAMPLES_MAX));
         Duration chunk = Duration.ofMillis(
-                sampler == JfrSampler.ALLOCATION
+                sampler == JfrSampleType.ALLOCATION
                         ? 1000L * CHUNK_SAMPLES_MAX / ALLOCATIONS_PER_SECOND
                         : CHUNK_SAMPLES_MAX * intervalMillis / cores);
         recording.setName("synap profile");

@@ -28,13 +28,13 @@ final class RecordedProfile {
 
     private static final int COLLAPSED_CHARS_MAX = heapShare(64, 4 << 20);
 
-    private final JfrSampler sampler;
-    private final CallTree tree = new CallTree(NODES_MAX);
+    private final JfrSampleType sampler;
+    private final ProfileCallTree tree = new ProfileCallTree(NODES_MAX);
     private final Set<Long> sampledThreads = new HashSet<>();
     private long samples;
     private long lost;
 
-    RecordedProfile(JfrSampler sampler) {
+    RecordedProfile(JfrSampleType sampler) {
         this.sampler = sampler;
     }
 
@@ -50,7 +50,7 @@ final class RecordedProfile {
                 String type = event.getEventType().getName();
                 if (type.equals(sampler.event())) {
                     add(event);
-                } else if (type.equals(JfrSampler.LOST)) {
+                } else if (type.equals(JfrSampleType.LOST)) {
                     lost += event.getInt("lostSamples");
                 }
             }
@@ -58,13 +58,13 @@ final class RecordedProfile {
     }
 
     private void add(RecordedEvent sample) {
-        RecordedThread thread = sample.getThread(sampler == JfrSampler.EXECUTION ? "sampledThread" : "eventThread");
+        RecordedThread thread = sample.getThread(sampler == JfrSampleType.EXECUTION ? "sampledThread" : "eventThread");
         // The first sample of a thread has the weight of all that the thread has allocated before the recording.
-        if (sampler == JfrSampler.ALLOCATION && sampledThreads.add(thread == null ? 0 : thread.getOSThreadId())) {
+        if (sampler == JfrSampleType.ALLOCATION && sampledThreads.add(thread == null ? 0 : thread.getOSThreadId())) {
             return;
         }
         List<String> frames = frames(sample.getStackTrace());
-        if (sampler == JfrSampler.ALLOCATION) {
+        if (sampler == JfrSampleType.ALLOCATION) {
             frames.add("new " + typeName(sample.getClass("objectClass").getName()));
         }
         samples++;
@@ -129,7 +129,7 @@ final class RecordedProfile {
                 .put("weight", tree.root().total);
         String page = FlameGraph.page(json, tree);
         ArrayNode methods = json.putArray("methods");
-        for (CallTree.Method each : tree.costliest(METHODS_MAX)) {
+        for (ProfileCallTree.Method each : tree.costliest(METHODS_MAX)) {
             methods.addObject()
                     .put("method", each.name)
                     .put("self_percent", percent(each.self))

@@ -1,8 +1,8 @@
 package io.synap.server.core.security;
 
+import io.synap.extension.storage.ExtensionStorageFlag;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.ServerJobQueues;
-import io.synap.extension.storage.StorageTrait;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -42,11 +42,11 @@ public final class EffectivePermissions {
     private static final byte[] LOG_ROOMS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     /** The rooms of extensions with the secrets of webhooks and sources, and the hashes of the passwords of links. */
-    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(StorageTrait.SECRET).stream()
+    private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(ExtensionStorageFlag.SECRET).stream()
             .map(name -> name.getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
 
-    private static final byte[] JOB_QUEUES = ServerJobQueues.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] JOB_QUEUES = JobStorageNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private static final int DOMAINS = PermissionDomain.values().length;
     private static final int PERMISSIONS = Permission.values().length;

@@ -83,7 +83,7 @@ public final class NodeClock {
     private boolean guessed;
 
     /** Last persisted; confined to the thread that calls {@link #watch}, like the next two. */
-    private PersistedClock kept = PersistedClock.NONE;
+    private PersistedClock lastPersisted = PersistedClock.NONE;
 
     private long keptNanos;
     private boolean loggedClockSkew;
@@ -282,7 +282,7 @@ public final class NodeClock {
     }
 
     /** The state to resume the clock of a primary that has sent its {@link #now} and {@link #wallAheadMillis}. */
-    public PersistedClock keptAt(long stateMillis, OptionalLong offsetMillis) {
+    public PersistedClock persistedAt(long stateMillis, OptionalLong offsetMillis) {
         Reading read = Reading.of(clocks);
         long ahead = read.wall().toEpochMilli() - stateMillis;
         // The offset is zero unless the clock of the primary was set.
@@ -300,11 +300,11 @@ public final class NodeClock {
             logClockSkew(aheadOfClusterMillis());
         }
         PersistedClock present = present();
-        boolean offsetDue = present.shownAheadMillis() != kept.shownAheadMillis()
+        boolean offsetDue = present.shownAheadMillis() != lastPersisted.shownAheadMillis()
                 && (clocks.nanos().getAsLong() - keptNanos) / 1_000_000 >= KEEP_INTERVAL_MILLIS;
         if (offsetDue
-                || present.differenceMillis(kept) >= STEP_MILLIS_MIN
-                || !present.boot().equals(kept.boot())) {
+                || present.differenceMillis(lastPersisted) >= STEP_MILLIS_MIN
+                || !present.boot().equals(lastPersisted.boot())) {
             persist(present);
         }
     }
@@ -328,7 +328,7 @@ public final class NodeClock {
     }
 
     private void persist(PersistedClock present) {
-        kept = present;
+        lastPersisted = present;
         keptNanos = clocks.nanos().getAsLong();
         persister.accept(present);
     }

@@ -216,6 +216,6 @@ public final class ShardGroupTopology {
                     shard, ErrorCode.NO_LEADER, "group " + owner + " of the cluster has no leader; retry later");
         }
         int shown = HashSlots.shardOfSlot(slot) == shard ? slot : HashSlots.firstSlot(shard);
-        return new ShardNotServedException(shard, ErrorCode.MOVED, shown + " " + RedisAddress.of(leader));
+        return new ShardNotServedException(shard, ErrorCode.MOVED, shown + " " + RedisClusterAddress.of(leader));
     }
 }

@@ -1,7 +1,7 @@
 /**
  * Traces for OpenTelemetry: a span for each request, and for its wait until the log is synced.
  *
- * <p>Start with {@link Tracing}. Without the environment variables {@code OTEL_…} nothing is created.
+ * <p>Start with {@link RequestTracer}. Without the environment variables {@code OTEL_…} nothing is created.
  */
 @NullMarked
 package io.synap.server.core.tracing;

@@ -9,12 +9,12 @@ public final class LargeJsonWriter {
     private static final byte[] COMMA = {','};
 
     private final LargeValueBody body;
-    private final LargeValueSlices slices;
+    private final LargeValueSlicer slices;
     private boolean started;
 
     public LargeJsonWriter(LargeValueBody body) {
         this.body = body;
-        this.slices = new LargeValueSlices(body);
+        this.slices = new LargeValueSlicer(body);
     }
 
     /** Bytes of the value that have been written. */

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 public final class LargeProtoWriter {
     private final long request;
     private final LargeValueBody body;
-    private final LargeValueSlices slices;
+    private final LargeValueSlicer slices;
     private @Nullable ProtoResultEncoder around;
 
     public LargeProtoWriter(long request, LargeValueBody body) {
         this.request = request;
         this.body = body;
-        this.slices = new LargeValueSlices(body);
+        this.slices = new LargeValueSlicer(body);
     }
 
     /** Writes the next part, or nothing while the value is checked. Returns true after the last part. */

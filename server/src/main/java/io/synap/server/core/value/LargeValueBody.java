@@ -1,6 +1,6 @@
 package io.synap.server.core.value;
 
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 
 /**
  * A value that is too large to copy under a lock, so it is sent to the client in slices. Confined to its event loop.
@@ -38,12 +38,12 @@ public final class LargeValueBody {
         public void after(ResultEncoder out, boolean text) {}
     };
 
-    private final LargeValue value;
+    private final LargeValueHandle value;
     private final Form form;
     private final Frame frame;
     private boolean closed;
 
-    public LargeValueBody(LargeValue value, Form form, Frame frame) {
+    public LargeValueBody(LargeValueHandle value, Form form, Frame frame) {
         this.value = value;
         this.form = form;
         this.frame = frame;
@@ -67,7 +67,7 @@ public final class LargeValueBody {
         });
     }
 
-    public LargeValue value() {
+    public LargeValueHandle value() {
         return value;
     }
 

@@ -2,7 +2,7 @@ package io.synap.server.core.value;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.List;
  * @param session NONE if the frame has none
  * @param answeredBelow the client has the replies to all requests of the session with a lower number; 0 if unknown
  */
-public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long answeredBelow) {
+public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId session, long answeredBelow) {
     /** The maximum number of requests in a frame. It limits the memory of requests that are almost empty. */
     public static final int REQUESTS_MAX = 10_000;
 
@@ -32,7 +32,7 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
      */
     public static ProtoFrame read(byte[] frame) {
         List<ProtoRequest> requests = new ArrayList<>();
-        SessionId session = SessionId.NONE;
+        IdempotencySessionId session = IdempotencySessionId.NONE;
         long answeredBelow = 0;
         ProtobufReader in = new ProtobufReader(frame, 0, frame.length, POLICY);
         while (in.hasMore()) {
@@ -59,8 +59,9 @@ public record ProtoFrame(List<ProtoRequest> requests, SessionId session, long an
         return new ProtoFrame(requests, session, answeredBelow);
     }
 
-    private static SessionId session(byte[] id) {
-        SessionId session = id.length == SessionId.BYTES ? SessionId.of(id) : SessionId.NONE;
+    private static IdempotencySessionId session(byte[] id) {
+        IdempotencySessionId session =
+                id.length == IdempotencySessionId.BYTES ? IdempotencySessionId.of(id) : IdempotencySessionId.NONE;
         if (id.length > 0 && session.isNone()) {
             throw malformed("a session has 16 bytes, not all of them 0");
         }

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.wire.ProtobufReader;
 import io.synap.protocol.wire.ProtobufTags;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ public final class ProtoFrameCodec {
     }
 
     /** A client's frame with only this request. */
-    public static byte[] frameOf(ProtoRequest request, SessionId session, long answeredBelow) {
+    public static byte[] frameOf(ProtoRequest request, IdempotencySessionId session, long answeredBelow) {
         ByteBuf frame = Unpooled.buffer();
         if (request.number() != 0 && !session.isNone()) {
             field(frame, ProtobufTags.FRAME_SESSION, session.toArray());

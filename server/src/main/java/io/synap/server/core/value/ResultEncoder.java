@@ -31,7 +31,7 @@ public interface ResultEncoder {
 
     /**
      * Whether the encoding has a type for bytes. Otherwise binary data is written as base64, in a field whose name says
-     * so; see {@link ValueJson#named}.
+     * so; see {@link ValueJsonCodec#named}.
      */
     default boolean isBinary() {
         return false;

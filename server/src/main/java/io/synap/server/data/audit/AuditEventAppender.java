@@ -1,11 +1,11 @@
 package io.synap.server.data.audit;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.server.core.node.ShardAccessor;
-import io.synap.server.data.stream.InternalEventWriter;
+import io.synap.server.data.stream.InternalRoomWriter;
 import io.synap.server.data.stream.StreamService;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -13,13 +13,13 @@ import java.util.TreeMap;
 
 /** Appends events to the room of the audit log. Thread-safe; callers wait for each other. */
 final class AuditEventAppender {
-    private final InternalEventWriter events;
+    private final InternalRoomWriter events;
     private final byte[] room;
     private final Settings settings;
     private boolean created;
 
     AuditEventAppender(ShardAccessor access, String room, long eventsMax, int eventBytesMax) {
-        this.events = new InternalEventWriter(new StreamService(access, eventBytesMax).ofServer());
+        this.events = new InternalRoomWriter(new StreamService(access, eventBytesMax).ofServer());
         this.room = room.getBytes(StandardCharsets.UTF_8);
         this.settings = new Settings(eventsMax, null, null, null);
     }
@@ -43,7 +43,7 @@ final class AuditEventAppender {
                 created = true;
             }
             events.begin(room, event.type(), data(event, count, lost))
-                    .field(EventFields.USER_ID, event.user())
+                    .field(StreamEventFieldFormat.USER_ID, event.user())
                     .append();
         });
     }

@@ -1,8 +1,8 @@
 package io.synap.server.data.audit;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;

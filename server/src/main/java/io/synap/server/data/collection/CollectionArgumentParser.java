@@ -2,7 +2,7 @@ package io.synap.server.data.collection;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 
 /** Reads the arguments that commands on several types of collections have. Stateless. */
@@ -56,7 +56,7 @@ public final class CollectionArgumentParser {
 
     /** A timeout in decimal seconds, as milliseconds; 0 means none. */
     public static long timeoutMillis(RespCommandContext request, int index) {
-        double millis = Math.ceil(1000 * DoubleText.parse(request.address(index), request.length(index)));
+        double millis = Math.ceil(1000 * DoubleTextCodec.parse(request.address(index), request.length(index)));
         if (Double.isNaN(millis) || request.length(index) > NUMBER_BYTES_MAX) {
             throw error("timeout is not a float or out of range");
         }

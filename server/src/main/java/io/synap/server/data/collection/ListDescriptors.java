@@ -1,8 +1,8 @@
 package io.synap.server.data.collection;
 
-import static io.synap.protocol.command.CommandFlag.BLOCKING;
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
-import static io.synap.protocol.command.CommandFlag.FAST;
+import static io.synap.protocol.command.RedisCommandFlag.BLOCKING;
+import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
+import static io.synap.protocol.command.RedisCommandFlag.FAST;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;

@@ -3,7 +3,7 @@ package io.synap.server.data.collection;
 import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -135,13 +135,13 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     /** Memory that counts towards the limit until it is given to {@link #free}. */
     public static long allocate(long bytes) {
         reserve(bytes);
-        return NativeHeap.allocate(bytes);
+        return MallocAllocator.allocate(bytes);
     }
 
     /** Enlarges memory of {@link #allocate}, or none; returns its address. */
     static long resize(long address, long bytes, long grown) {
         reserve(grown - bytes);
-        return NativeHeap.resize(bytes == 0 ? 0 : address, grown);
+        return MallocAllocator.resize(bytes == 0 ? 0 : address, grown);
     }
 
     private static void reserve(long bytes) {
@@ -156,7 +156,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     public static void free(long address, long bytes) {
         if (bytes > 0) {
-            NativeHeap.free(address);
+            MallocAllocator.free(address);
             USED.addAndGet(-bytes);
         }
     }

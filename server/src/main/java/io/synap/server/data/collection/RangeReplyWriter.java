@@ -35,7 +35,7 @@ public final class RangeReplyWriter {
             long rank,
             long count,
             boolean backwards,
-            ItemReplyFormat format) {
+            CollectionItemWriter format) {
         RespReplyEncoder reply = request.reply();
         long bytesMax = reply.bytes() + LOCKED_BYTES_MAX;
         boolean more = count > 0 && items.seek(rank);
@@ -51,18 +51,18 @@ public final class RangeReplyWriter {
     }
 
     /** As {@link #reply}, for all items. */
-    public static void replyAll(RespCommandContext request, CollectionCursor items, ItemReplyFormat format) {
+    public static void replyAll(RespCommandContext request, CollectionCursor items, CollectionItemWriter format) {
         reply(request, items, 0, items.size(), false, format);
     }
 
     private static final class Rest implements StreamedReplyElements {
         private final CollectionCursor items;
         private final boolean backwards;
-        private final ItemReplyFormat format;
+        private final CollectionItemWriter format;
         private long left;
         private boolean more;
 
-        Rest(CollectionCursor retained, long rank, long count, boolean backwards, ItemReplyFormat format) {
+        Rest(CollectionCursor retained, long rank, long count, boolean backwards, CollectionItemWriter format) {
             this.items = retained;
             this.backwards = backwards;
             this.format = format;

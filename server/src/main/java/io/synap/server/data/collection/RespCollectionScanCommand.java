@@ -32,13 +32,17 @@ public final class RespCollectionScanCommand {
      * @param pair writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys, RespCommandContext request, ValueType type, String option, ItemReplyFormat pair) {
+            CollectionAccessor keys,
+            RespCommandContext request,
+            ValueType type,
+            String option,
+            CollectionItemWriter pair) {
         long cursor = cursor(request.text(2));
         RespCollectionScanCommand scan = new RespCollectionScanCommand(keys.read(request, 1, type));
         if (scan.items.size() > 0) {
             scan.parse(request, option);
         }
-        scan.reply(request.reply(), cursor, scan.pairs ? pair : ItemReplyFormat.MEMBER);
+        scan.reply(request.reply(), cursor, scan.pairs ? pair : CollectionItemWriter.MEMBER);
     }
 
     /** @throws SynapException INVALID_CURSOR */
@@ -71,7 +75,7 @@ public final class RespCollectionScanCommand {
     }
 
     /** The reply begins with the number of items, so they are visited twice. */
-    private void reply(RespReplyEncoder reply, long cursor, ItemReplyFormat format) {
+    private void reply(RespReplyEncoder reply, long cursor, CollectionItemWriter format) {
         long next = items.scan(cursor, count, () -> matched += matches() ? 1 : 0);
         reply.array(2);
         reply.bulk(Long.toUnsignedString(next));

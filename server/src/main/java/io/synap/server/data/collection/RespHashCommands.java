@@ -5,7 +5,7 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 import static io.synap.server.data.collection.CollectionAccessor.write;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.engine.kv.DecimalText;
+import io.synap.engine.kv.DecimalTextCodec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.CollectionOperationWriter;
@@ -50,16 +50,16 @@ final class RespHashCommands {
                 HashDescriptors.HLEN,
                 request -> request.reply().integer(read(request).size()));
         onKey.add(HashDescriptors.HGETALL, this::all);
-        onKey.add(HashDescriptors.HKEYS, request -> each(request, ItemReplyFormat.MEMBER));
-        onKey.add(HashDescriptors.HVALS, request -> each(request, ItemReplyFormat.VALUE));
+        onKey.add(HashDescriptors.HKEYS, request -> each(request, CollectionItemWriter.MEMBER));
+        onKey.add(HashDescriptors.HVALS, request -> each(request, CollectionItemWriter.VALUE));
         onKey.add(
                 HashDescriptors.HRANDFIELD,
                 request -> RespRandomMemberCommand.execute(
-                        keys, request, HASH, "WITHVALUES", ItemReplyFormat.FIELD_AND_VALUE));
+                        keys, request, HASH, "WITHVALUES", CollectionItemWriter.FIELD_AND_VALUE));
         onKey.add(
                 HashDescriptors.HSCAN,
                 request -> RespCollectionScanCommand.execute(
-                        keys, request, HASH, "NOVALUES", ItemReplyFormat.FIELD_AND_VALUE));
+                        keys, request, HASH, "NOVALUES", CollectionItemWriter.FIELD_AND_VALUE));
     }
 
     private CollectionCursor read(RespCommandContext request) {
@@ -85,7 +85,7 @@ final class RespHashCommands {
     /** Writes the value of the field in an argument, or null. */
     private static void value(RespCommandContext request, CollectionCursor hash, int field) {
         if (find(request, hash, field)) {
-            ItemReplyFormat.VALUE.write(hash, request.reply());
+            CollectionItemWriter.VALUE.write(hash, request.reply());
         } else {
             request.reply().nullBulk();
         }
@@ -107,10 +107,10 @@ final class RespHashCommands {
     private void all(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().map(Math.toIntExact(hash.size()));
-        RangeReplyWriter.replyAll(request, hash, ItemReplyFormat.FIELD_AND_VALUE);
+        RangeReplyWriter.replyAll(request, hash, CollectionItemWriter.FIELD_AND_VALUE);
     }
 
-    private void each(RespCommandContext request, ItemReplyFormat format) {
+    private void each(RespCommandContext request, CollectionItemWriter format) {
         CollectionCursor hash = read(request);
         request.reply().array(Math.toIntExact(hash.size()));
         RangeReplyWriter.replyAll(request, hash, format);
@@ -134,20 +134,20 @@ final class RespHashCommands {
     }
 
     private void incrementFloat(RespCommandContext request) {
-        String text = DecimalText.text(request.address(3), request.length(3));
-        BigDecimal delta = DecimalText.decimal(text);
+        String text = DecimalTextCodec.text(request.address(3), request.length(3));
+        BigDecimal delta = DecimalTextCodec.decimal(text);
         if (delta == null) {
-            throw DecimalText.isInfinity(text)
+            throw DecimalTextCodec.isInfinity(text)
                     ? new SynapException(ErrorCode.NAN_OR_INFINITY, "value is NaN or Infinity")
                     : new SynapException(ErrorCode.NOT_FLOAT);
         }
         CollectionCursor hash = keys.open(request, 1, HASH);
-        String stored = find(request, hash, 2) ? DecimalText.text(hash.value(), hash.valueLength()) : "0";
-        BigDecimal base = DecimalText.decimal(stored);
-        if (base == null && !DecimalText.isInfinity(stored)) {
+        String stored = find(request, hash, 2) ? DecimalTextCodec.text(hash.value(), hash.valueLength()) : "0";
+        BigDecimal base = DecimalTextCodec.decimal(stored);
+        if (base == null && !DecimalTextCodec.isInfinity(stored)) {
             throw new SynapException(ErrorCode.NOT_FLOAT, "hash value is not a float");
         }
-        byte @Nullable [] sum = base == null ? null : DecimalText.sum(base, delta);
+        byte @Nullable [] sum = base == null ? null : DecimalTextCodec.sum(base, delta);
         if (sum == null) {
             throw new SynapException(ErrorCode.NAN_OR_INFINITY);
         }

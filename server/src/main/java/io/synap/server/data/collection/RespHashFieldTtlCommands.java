@@ -225,7 +225,7 @@ final class RespHashFieldTtlCommands {
         if (before == ABSENT) {
             request.reply().nullBulk();
         } else {
-            ItemReplyFormat.VALUE.write(hash, request.reply());
+            CollectionItemWriter.VALUE.write(hash, request.reply());
         }
         return before != ABSENT;
     }

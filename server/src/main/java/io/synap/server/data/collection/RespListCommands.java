@@ -60,7 +60,7 @@ final class RespListCommands {
         CollectionCursor list = keys.read(request, 1, LIST);
         long rank = list.size() == 0 ? -1 : rank(request, list.size());
         if (rank >= 0 && list.seek(rank)) {
-            ItemReplyFormat.MEMBER.write(list, request.reply());
+            CollectionItemWriter.MEMBER.write(list, request.reply());
         } else {
             request.reply().nullBulk();
         }
@@ -87,7 +87,7 @@ final class RespListCommands {
         long count = RangeReplyWriter.count(start, stop, list.size());
         request.reply().array(Math.toIntExact(count));
         RangeReplyWriter.reply(
-                request, list, RangeReplyWriter.first(start, list.size()), count, false, ItemReplyFormat.MEMBER);
+                request, list, RangeReplyWriter.first(start, list.size()), count, false, CollectionItemWriter.MEMBER);
     }
 
     private void trim(RespCommandContext request) {

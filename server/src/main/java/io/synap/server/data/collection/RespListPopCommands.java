@@ -88,7 +88,7 @@ final class RespListPopCommands {
         if (asArray) {
             request.reply().array(Math.toIntExact(count));
         }
-        RangeReplyWriter.reply(request, list, left ? 0 : size - 1, count, !left, ItemReplyFormat.MEMBER);
+        RangeReplyWriter.reply(request, list, left ? 0 : size - 1, count, !left, CollectionItemWriter.MEMBER);
         request.reserveReply();
         remove(request, key, left, size, count);
     }
@@ -126,7 +126,7 @@ final class RespListPopCommands {
     private void move(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
         long size = source.size() + (request.same(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);
-        ItemReplyFormat.MEMBER.write(source, request.reply());
+        CollectionItemWriter.MEMBER.write(source, request.reply());
         request.reserveReply();
         CollectionOperationWriter writer = keys.writer().push(request.key(2), request.length(2), toLeft, 0);
         write(

@@ -16,7 +16,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
     private static final int LOCKED_ITEMS_MAX = 64;
 
     private final RandomGenerator random;
-    private final ItemReplyFormat format;
+    private final CollectionItemWriter format;
     /** Null if items may repeat. */
     private final @Nullable RandomPermutation ranks;
 
@@ -24,7 +24,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
     private long left;
 
     private RespRandomMemberCommand(
-            CollectionCursor items, long count, RandomGenerator random, ItemReplyFormat format) {
+            CollectionCursor items, long count, RandomGenerator random, CollectionItemWriter format) {
         this.items = items;
         this.random = random;
         this.format = format;
@@ -39,14 +39,18 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
      * @param pair writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys, RespCommandContext request, ValueType type, String option, ItemReplyFormat pair) {
+            CollectionAccessor keys,
+            RespCommandContext request,
+            ValueType type,
+            String option,
+            CollectionItemWriter pair) {
         RespReplyEncoder reply = request.reply();
         if (request.count() == 2) {
             CollectionCursor items = keys.read(request, 1, type);
             if (items.size() == 0) {
                 reply.nullBulk();
             } else {
-                ItemReplyFormat.MEMBER.write(seekAny(items, keys.random()), reply);
+                CollectionItemWriter.MEMBER.write(seekAny(items, keys.random()), reply);
             }
             return;
         }
@@ -59,7 +63,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         int replied = (int) (count < 0 && size > 0 ? -count : Math.clamp(count, 0, size));
         boolean pairs = request.count() == 4;
         reply.array(pairs && !reply.isResp3() ? 2 * replied : replied);
-        ItemReplyFormat format = !pairs ? ItemReplyFormat.MEMBER : reply.isResp3() ? nested(pair) : pair;
+        CollectionItemWriter format = !pairs ? CollectionItemWriter.MEMBER : reply.isResp3() ? nested(pair) : pair;
         if (size == 0 || count >= size) {
             RangeReplyWriter.replyAll(request, items, format);
         } else {
@@ -81,7 +85,7 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         return count;
     }
 
-    private static ItemReplyFormat nested(ItemReplyFormat pair) {
+    private static CollectionItemWriter nested(CollectionItemWriter pair) {
         return (item, reply) -> {
             reply.array(2);
             pair.write(item, reply);

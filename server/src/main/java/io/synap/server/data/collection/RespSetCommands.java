@@ -41,10 +41,10 @@ final class RespSetCommands {
         onKey.add(SetDescriptors.SMEMBERS, request -> all(request, read(request)));
         onKey.add(
                 SetDescriptors.SRANDMEMBER,
-                request -> RespRandomMemberCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER));
+                request -> RespRandomMemberCommand.execute(keys, request, SET, "", CollectionItemWriter.MEMBER));
         onKey.add(
                 SetDescriptors.SSCAN,
-                request -> RespCollectionScanCommand.execute(keys, request, SET, "", ItemReplyFormat.MEMBER));
+                request -> RespCollectionScanCommand.execute(keys, request, SET, "", CollectionItemWriter.MEMBER));
         addAlgebra(table, RespSetAlgebraCommand.Kind.SINTER, SetDescriptors.SINTER, SetDescriptors.SINTERSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SUNION, SetDescriptors.SUNION, SetDescriptors.SUNIONSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SDIFF, SetDescriptors.SDIFF, SetDescriptors.SDIFFSTORE);
@@ -78,7 +78,7 @@ final class RespSetCommands {
 
     private static void all(RespCommandContext request, CollectionCursor set) {
         request.reply().set(Math.toIntExact(set.size()));
-        RangeReplyWriter.replyAll(request, set, ItemReplyFormat.MEMBER);
+        RangeReplyWriter.replyAll(request, set, CollectionItemWriter.MEMBER);
     }
 
     private void move(RespCommandContext request) {
@@ -123,7 +123,7 @@ final class RespSetCommands {
                     new LargeOperationBuilder(request, keys.writer().remove(SET, request.key(1), request.length(1)))) {
                 RandomPermutation ranks = new RandomPermutation(set.size(), keys.random());
                 for (long i = 0; i < count && set.seek(ranks.next()); i++) {
-                    ItemReplyFormat.MEMBER.write(set, request.reply());
+                    CollectionItemWriter.MEMBER.write(set, request.reply());
                     out.next().member(set.member(), set.memberLength());
                 }
                 request.reserveReply();

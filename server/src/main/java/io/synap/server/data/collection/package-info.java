@@ -1,6 +1,6 @@
 /**
  * The RESP handlers of hashes, sets and lists, and what the handlers of all collections share. Start with
- * {@code RespCollectionCommands} and {@code CollectionAccessor}.
+ * {@code RespCollectionFamily} and {@code CollectionAccessor}.
  */
 @NullMarked
 package io.synap.server.data.collection;

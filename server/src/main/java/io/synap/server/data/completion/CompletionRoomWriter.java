@@ -4,7 +4,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.node.DataNode;
@@ -13,7 +13,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.stream.InternalEventWriter;
+import io.synap.server.data.stream.InternalRoomWriter;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -35,7 +35,7 @@ final class CompletionRoomWriter {
     private final DataNode node;
     private final ShardAccessor access;
     private final StreamService streams;
-    private final InternalEventWriter events;
+    private final InternalRoomWriter events;
     private final TopicService topics;
     private final StreamLimits limits;
     private final CompletionRoomSettings settings;
@@ -52,7 +52,7 @@ final class CompletionRoomWriter {
         this.node = node;
         this.access = node.newAccess();
         this.streams = new StreamService(access, limits.eventBytesMax()).onAppended(appended);
-        this.events = new InternalEventWriter(streams);
+        this.events = new InternalRoomWriter(streams);
         this.topics = new TopicService(access, new TopicLimits(1, limits.roomsMax(), limits.groupsMax(), 1));
         this.limits = limits;
         this.settings = settings;
@@ -100,13 +100,13 @@ final class CompletionRoomWriter {
             data.put("error", event.error());
         }
         events.begin(room, event.event(), data)
-                .field(EventFields.AGGREGATE_TYPE, event.aggregateType())
-                .field(EventFields.AGGREGATE_ID, event.aggregateId())
-                .field(EventFields.USER_ID, by.userId())
-                .field(EventFields.REQUEST_ID, by.requestId())
-                .field(EventFields.CORRELATION_ID, by.requestId())
-                .field(EventFields.CAUSATION_ID, by.requestId())
-                .field(EventFields.VERSION, VERSION)
+                .field(StreamEventFieldFormat.AGGREGATE_TYPE, event.aggregateType())
+                .field(StreamEventFieldFormat.AGGREGATE_ID, event.aggregateId())
+                .field(StreamEventFieldFormat.USER_ID, by.userId())
+                .field(StreamEventFieldFormat.REQUEST_ID, by.requestId())
+                .field(StreamEventFieldFormat.CORRELATION_ID, by.requestId())
+                .field(StreamEventFieldFormat.CAUSATION_ID, by.requestId())
+                .field(StreamEventFieldFormat.VERSION, VERSION)
                 .append();
     }
 
@@ -162,7 +162,7 @@ final class CompletionRoomWriter {
         if (topics.roomReaderCount(removed) > 0) {
             return false;
         }
-        access.awaitLogSpace(removed.length() + InternalEventWriter.OVERHEAD_BYTES);
+        access.awaitLogSpace(removed.length() + InternalRoomWriter.OVERHEAD_BYTES);
         batch.clear();
         batch.add(new StreamOperation.Delete(removed));
         access.ensureServing();

@@ -3,14 +3,14 @@ package io.synap.server.data.completion;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.RedriveStatus;
 import io.synap.engine.retry.RedriveJob;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -27,8 +27,8 @@ final class RedriveCompletionPoller {
     /** A redrive by the source of its dead letters. */
     record Watched(OperationRequester by, Bytes source, Bytes group) {
         private String shown() {
-            String room = NameFormatter.of(source);
-            return group.length() == 0 ? room : room + "/" + NameFormatter.of(group);
+            String room = BinaryNameEscaper.of(source);
+            return group.length() == 0 ? room : room + "/" + BinaryNameEscaper.of(group);
         }
     }
 
@@ -92,7 +92,7 @@ final class RedriveCompletionPoller {
                 return queue == null ? gone(redrive) : ofQueue(redrive, queue.redrive());
             }
             StreamRoom room = shard.streams().find(address, source.length);
-            RoomGroups groups = room == null ? null : room.groups();
+            RoomConsumerGroups groups = room == null ? null : room.groups();
             SharedConsumerGroup group = groups == null ? null : find(groups, redrive.group());
             return group == null ? gone(redrive) : ofGroup(redrive, group.redrive());
         } finally {
@@ -100,7 +100,7 @@ final class RedriveCompletionPoller {
         }
     }
 
-    private static @Nullable SharedConsumerGroup find(RoomGroups groups, Bytes wanted) {
+    private static @Nullable SharedConsumerGroup find(RoomConsumerGroups groups, Bytes wanted) {
         for (SharedConsumerGroup each : groups.all()) {
             if (Bytes.of(each.name()).equals(wanted)) {
                 return each;

@@ -3,12 +3,12 @@ package io.synap.server.data.dump;
 import io.synap.engine.Shard;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.stream.EventFieldCursor;
 import io.synap.engine.stream.GroupConsumer;
-import io.synap.engine.stream.PendingEntry;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.PendingStreamEntry;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -128,7 +128,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
 
     private void addRoom(ShardAccessor access, StreamRoom room) {
         reserve(room.bytes());
-        EventFieldCursor cursor = new EventFieldCursor();
+        StreamEventFieldCursor cursor = new StreamEventFieldCursor();
         if (room.length() > 0) {
             long last = StoredStreamEvent.offset(room.lastEvent());
             var _ = room.read(room.firstOffset(), last, Integer.MAX_VALUE, Long.MAX_VALUE, event -> {
@@ -147,7 +147,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
                 new StreamId(room.lastIdMillis(), room.lastIdNumber()),
                 room.entriesAdded(),
                 new StreamId(room.removedIdMillis(), room.removedIdNumber())));
-        RoomGroups groups = room.groups();
+        RoomConsumerGroups groups = room.groups();
         if (groups != null) {
             groups.all().forEach(group -> addGroup(access, group));
         }
@@ -171,9 +171,9 @@ public final class KeyDumpSerializer implements ResumableCommand {
                     .add(new RdbValueElement.Pending(
                             name,
                             reader,
-                            new StreamId(PendingEntry.idMillis(pending), PendingEntry.idNumber(pending)),
-                            access.toWall(PendingEntry.deliveredAt(pending)),
-                            PendingEntry.deliveries(pending)));
+                            new StreamId(PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending)),
+                            access.toWall(PendingStreamEntry.deliveredAt(pending)),
+                            PendingStreamEntry.deliveries(pending)));
         });
         writer.add(new RdbValueElement.Group(
                 name, new StreamId(group.lastIdMillis(), group.lastIdNumber()), group.entriesRead()));

@@ -1,7 +1,7 @@
 package io.synap.server.data.dump;
 
 import io.synap.engine.StorageEngine;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -18,8 +18,8 @@ import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.SharedGroupLimits;
@@ -226,11 +226,11 @@ final class StreamDumpRestorer {
 
     /** @throws SynapException LIMIT_REACHED if the node cannot have the room or its groups */
     void ensureWithinLimits(StorageEngine engine, @Nullable StreamRoom replaced) {
-        HeapLimit.check();
+        RetainedHeapLimit.check();
         if (replaced == null) {
             limits.ensureRoom(engine);
         }
-        RoomGroups removed = replaced == null ? null : replaced.groups();
+        RoomConsumerGroups removed = replaced == null ? null : replaced.groups();
         int added = groups.size() - (removed == null ? 0 : removed.size());
         if (added > 0 && engine.sharedGroupCount() + added > groupLimits.groupsMax()) {
             throw LimitHitCounter.GROUPS.refuses(new SynapException(

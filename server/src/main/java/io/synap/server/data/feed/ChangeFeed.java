@@ -4,8 +4,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.thread.Threads;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.DataNode;
@@ -32,7 +32,7 @@ public final class ChangeFeed implements AutoCloseable {
     /** Minimum of this size for each subscriber. */
     private static final long PENDING_BYTES_EACH = 4L << 10;
     /** Stands for a history that was lost; no real history has this ID. */
-    private static final HistoryId LOST = new HistoryId(0, 0);
+    private static final ReplicationHistoryId LOST = new ReplicationHistoryId(0, 0);
 
     private final DataNode node;
     private final @Nullable NodePersistence persistence;
@@ -82,7 +82,7 @@ public final class ChangeFeed implements AutoCloseable {
         }
         boolean lost = kept().manifest().manifest().lacks(shard, version, sequences[shard]);
         sequences[shard] = version;
-        return new ChangeFeedPosition(lost ? LOST : history(), SequenceVector.of(sequences));
+        return new ChangeFeedPosition(lost ? LOST : history(), ShardSequenceVector.of(sequences));
     }
 
     /**
@@ -106,7 +106,7 @@ public final class ChangeFeed implements AutoCloseable {
 
     /** The error for a position that is not held. */
     public SynapException expired() {
-        return ChangePageReader.expired(first());
+        return ChangeFeedPageReader.expired(first());
     }
 
     // --- Reading ---
@@ -119,13 +119,13 @@ public final class ChangeFeed implements AutoCloseable {
      * @return completes on the feed's thread; fails with CURSOR_EXPIRED if the position is no longer held
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
-    public CompletableFuture<ChangePage> read(
-            ChangeFeedPosition from, ChangeFilter filter, int limit, long waitMillis) {
+    public CompletableFuture<ChangeFeedPage> read(
+            ChangeFeedPosition from, ChangeFeedFilter filter, int limit, long waitMillis) {
         if (!holds(from)) {
             return CompletableFuture.failedFuture(expired());
         }
-        CompletableFuture<ChangePage> done = new CompletableFuture<>();
-        ChangePageReader page = new ChangePageReader(
+        CompletableFuture<ChangeFeedPage> done = new CompletableFuture<>();
+        ChangeFeedPageReader page = new ChangeFeedPageReader(
                 filter,
                 new ChangeFeedPosition(history(), from.sequences()),
                 node.sequences(),
@@ -143,7 +143,8 @@ public final class ChangeFeed implements AutoCloseable {
      *
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
-    public ChangeFeedSubscription subscribe(ChangeFeedPosition from, ChangeFilter filter, ChangeFeedListener receiver) {
+    public ChangeFeedSubscription subscribe(
+            ChangeFeedPosition from, ChangeFeedFilter filter, ChangeFeedListener receiver) {
         ChangeFeedSubscription subscription = new ChangeFeedSubscription(this, filter, from.sequences(), receiver);
         add(subscription);
         return subscription;
@@ -284,11 +285,11 @@ public final class ChangeFeed implements AutoCloseable {
         failAll(new SynapException(ErrorCode.SHUTTING_DOWN));
     }
 
-    String cursor(SequenceVector position) {
+    String cursor(ShardSequenceVector position) {
         return new ChangeFeedPosition(history(), position).cursor();
     }
 
-    private HistoryId history() {
+    private ReplicationHistoryId history() {
         return kept().history().id();
     }
 

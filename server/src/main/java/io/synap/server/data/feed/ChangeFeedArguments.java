@@ -29,27 +29,27 @@ final class ChangeFeedArguments {
     record Start(ChangeFeedPosition position, boolean recovered) {}
 
     /** Reads families and patterns of names. */
-    static ChangeFilter filter(CommandCall call) {
+    static ChangeFeedFilter filter(CommandCall call) {
         Set<ChangedObjectType> families = EnumSet.noneOf(ChangedObjectType.class);
         for (String name :
                 texts(call.arguments(), ChangeFeedDescriptors.FAMILIES.name(), ChangeFeedDescriptors.FAMILY.name())) {
             families.add(family(name));
         }
-        return new ChangeFilter(
+        return new ChangeFeedFilter(
                 families,
                 patterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
                 call.allowed().rights());
     }
 
     /** A filter for keys by at least one pattern. */
-    static ChangeFilter keys(CommandCall call, List<String> keys) {
+    static ChangeFeedFilter keys(CommandCall call, List<String> keys) {
         if (keys.isEmpty()) {
             throw JsonObjectReader.invalid("'keys' is missing: patterns of the keys to watch");
         }
         ResourceAccessFilter allowed = call.allowed();
         NativeByteString name = new NativeByteString();
         keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
-        return ChangeFilter.ofKeys(patterns(keys), allowed.rights());
+        return ChangeFeedFilter.ofKeys(patterns(keys), allowed.rights());
     }
 
     private static ChangedObjectType family(String name) {

@@ -1,7 +1,8 @@
 package io.synap.server.data.feed;
 
-import static io.synap.protocol.command.CommonFields.CURSOR;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommonCommandFields.CURSOR;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -9,17 +10,16 @@ import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.get;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 
 /** The commands and fields of the change feed. Immutable. */
 public final class ChangeFeedDescriptors {
@@ -47,7 +47,7 @@ public final class ChangeFeedDescriptors {
             optional(
                     string("value", "The value of the key after the change."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
-                    CommonFields.ENCODING,
+                    CommonCommandFields.ENCODING,
                     integer("expires_at", "The time at which the key expires."),
                     string("from", "The former name of a renamed key."),
                     string("from_base64", "The field as base64, if it is not UTF-8."),
@@ -66,19 +66,21 @@ public final class ChangeFeedDescriptors {
 
     static final CommandSpec KV_WATCH = ALL.read("kv.watch", "Subscribes to the changes of a key.");
     static final CommandSpec KV_UNWATCH =
-            ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(CommandFlag.LOADING);
+            ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(RedisCommandFlag.LOADING);
     static final CommandSpec CHANGES_READ = changes("read", "Returns changes of what is stored, and can wait for them.")
-            .takes(optional(FAMILY, FAMILIES, MATCH, CommonFields.LIMIT, CommonFields.WAIT_MS, FEED_CURSOR))
+            .takes(optional(
+                    FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
             .answers(pageOf(CHANGE, "The changes, in their order."))
             .with(CommandTrait.WAITS)
             .at(get("/api/v1/changes")
                     .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
                             + " Without a cursor the list starts now, with cursor=first at the oldest"
                             + " change; 410 if the changes after the cursor were removed.")
-                    .query(optional(FEED_CURSOR, FAMILY, MATCH, CommonFields.LIMIT, CommonFields.WAIT_MS)));
+                    .query(optional(
+                            FEED_CURSOR, FAMILY, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS)));
     static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the changes of what is stored.");
     static final CommandSpec CHANGES_UNSUBSCRIBE =
-            changes("unsubscribe", "Ends a subscription to changes.").flagged(CommandFlag.LOADING);
+            changes("unsubscribe", "Ends a subscription to changes.").flagged(RedisCommandFlag.LOADING);
 
     private ChangeFeedDescriptors() {}
 

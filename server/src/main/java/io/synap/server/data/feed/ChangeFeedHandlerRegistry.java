@@ -1,6 +1,6 @@
 package io.synap.server.data.feed;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -64,20 +64,20 @@ public final class ChangeFeedHandlerRegistry {
     private void read(CommandCall call) {
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.strictLimit(arguments, Math.min(LIMIT_DEFAULT, limits.listMax()), limits.listMax());
-        long wait = IntegerArguments.millis(arguments, CommonFields.WAIT_MS);
-        ChangeFilter filter = ChangeFeedArguments.filter(call);
+        long wait = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
+        ChangeFeedFilter filter = ChangeFeedArguments.filter(call);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
         if (wait == 0 && (cursor == null || cursor.isEmpty())) {
             // There can be no change yet. Clients start in this way.
-            write(call.out(), limit, new ChangePage(List.of(), from.cursor()));
+            write(call.out(), limit, new ChangeFeedPage(List.of(), from.cursor()));
             return;
         }
         long waitMillis = Math.min(wait, limits.waitMillisMax());
         call.await(feed.read(from, filter, limit, waitMillis), page -> write(call.out(), limit, page));
     }
 
-    private void write(ResultEncoder out, int limit, ChangePage page) {
+    private void write(ResultEncoder out, int limit, ChangeFeedPage page) {
         out.beginObject().name("data").beginArray();
         for (ChangeFeedEntry change : page.changes()) {
             json.element(out, change);

@@ -4,12 +4,12 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.replication.NodePersistence;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.LogPosition;
-import io.synap.replication.log.LogTrimmedException;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.log.WalTailer;
+import io.synap.replication.log.WalTrimmedException;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import java.io.IOException;
@@ -42,7 +42,7 @@ final class ChangeFeedLoop implements Runnable {
     private final ChangeFeed feed;
     private final OperationLog log;
     /** The current history, which a promotion changes. */
-    private final Supplier<HistoryId> history;
+    private final Supplier<ReplicationHistoryId> history;
 
     private final DataNode node;
     private final ChangeFeedLimits limits;
@@ -55,9 +55,9 @@ final class ChangeFeedLoop implements Runnable {
     /** Readers with a follower of their own. */
     private final ArrayList<ChangeFeedReader> catching = new ArrayList<>();
     /** Readers that share the follower at the end of the log. */
-    private final TailReaderIndex live = new TailReaderIndex();
+    private final ChangeFeedReaderIndex live = new ChangeFeedReaderIndex();
 
-    private @Nullable OperationLogTailer tail;
+    private @Nullable WalTailer tail;
     private @Nullable ShardAccessor access;
     private @Nullable OperationChangeDecoder decoder;
     private long idleSinceNanos;
@@ -152,7 +152,7 @@ final class ChangeFeedLoop implements Runnable {
         for (Runnable next = feed.nextCommand(); next != null; next = feed.nextCommand()) {
             next.run();
         }
-        LogPosition end = log.readableEnd();
+        WalPosition end = log.readableEnd();
         boolean atEnd = readTail(end);
         boolean busy = !atEnd;
         startCatchUps(atEnd);
@@ -203,8 +203,8 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Reads for all readers at the end of the log; returns whether the end was reached. */
-    private boolean readTail(LogPosition end) {
-        OperationLogTailer follower = tail;
+    private boolean readTail(WalPosition end) {
+        WalTailer follower = tail;
         if (follower == null) {
             return true;
         }
@@ -219,9 +219,9 @@ final class ChangeFeedLoop implements Runnable {
                     atEnd = true;
                 }
             }
-        } catch (LogTrimmedException overtaken) {
+        } catch (WalTrimmedException overtaken) {
             // The shared follower is a whole segment behind. Its readers catch up separately, or learn of the gap.
-            SequenceVector place = follower.position();
+            ShardSequenceVector place = follower.position();
             live.all().forEach(each -> leave(each, place));
             queued.addAll(live.all());
             live.removeIf(_ -> true);
@@ -232,7 +232,7 @@ final class ChangeFeedLoop implements Runnable {
         return atEnd || live.isEmpty();
     }
 
-    private void deliver(OperationChangeDecoder what, OperationLogTailer follower) {
+    private void deliver(OperationChangeDecoder what, WalTailer follower) {
         boolean anyFull = false;
         while (what.next()) {
             for (ChangeFeedReader each : what.named() ? live.candidates(what.name(), what.nameLength()) : live.all()) {
@@ -243,7 +243,7 @@ final class ChangeFeedLoop implements Runnable {
             }
         }
         if (anyFull) {
-            SequenceVector place = follower.position();
+            ShardSequenceVector place = follower.position();
             live.removeIf(each -> {
                 if (each.isFull()) {
                     leave(each, place);
@@ -256,7 +256,7 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     /** Stores the reader's position, which the shared follower had. */
-    private void leave(ChangeFeedReader subscriber, SequenceVector place) {
+    private void leave(ChangeFeedReader subscriber, ShardSequenceVector place) {
         subscriber.moveTo(place);
         flush(subscriber);
     }
@@ -282,12 +282,12 @@ final class ChangeFeedLoop implements Runnable {
         }
     }
 
-    private void flushLive(OperationLogTailer follower) {
+    private void flushLive(WalTailer follower) {
         if (live.isEmpty()) {
             closeTail();
             return;
         }
-        SequenceVector place = follower.position();
+        ShardSequenceVector place = follower.position();
         for (ChangeFeedReader each : live.all()) {
             leave(each, place);
         }
@@ -300,7 +300,7 @@ final class ChangeFeedLoop implements Runnable {
             if (next == null) {
                 return;
             }
-            OperationLogTailer present = tail;
+            WalTailer present = tail;
             if (next.isDone()) {
                 continue;
             }
@@ -311,15 +311,15 @@ final class ChangeFeedLoop implements Runnable {
             try {
                 next.follow(log.follow(next.position()));
                 catching.add(next);
-            } catch (LogTrimmedException gone) {
+            } catch (WalTrimmedException gone) {
                 trimmed(next, gone.oldest());
             }
         }
     }
 
     /** Reads a slice for one reader; returns whether there is more to read. */
-    private boolean catchUp(ChangeFeedReader subscriber, LogPosition end, boolean tailAtEnd) {
-        OperationLogTailer follower = subscriber.follower();
+    private boolean catchUp(ChangeFeedReader subscriber, WalPosition end, boolean tailAtEnd) {
+        WalTailer follower = subscriber.follower();
         if (follower == null || subscriber.isDone()) {
             return false;
         }
@@ -341,7 +341,7 @@ final class ChangeFeedLoop implements Runnable {
                 }
             }
             leave(subscriber, follower.position());
-        } catch (LogTrimmedException overtaken) {
+        } catch (WalTrimmedException overtaken) {
             leave(subscriber, follower.position());
             catching.remove(subscriber);
             subscriber.closeFollower();
@@ -366,7 +366,7 @@ final class ChangeFeedLoop implements Runnable {
 
     /** Adds a reader at the end of the log. Its follower becomes the shared one if there is none. */
     private void join(ChangeFeedReader subscriber) {
-        OperationLogTailer own = subscriber.release();
+        WalTailer own = subscriber.release();
         if (own != null) {
             if (tail == null) {
                 tail = own;
@@ -378,7 +378,7 @@ final class ChangeFeedLoop implements Runnable {
         subscriber.caughtUp();
     }
 
-    private void trimmed(ChangeFeedReader subscriber, SequenceVector oldest) {
+    private void trimmed(ChangeFeedReader subscriber, ShardSequenceVector oldest) {
         gaps.increment();
         subscriber.moveTo(subscriber.position().max(oldest));
         subscriber.trimmed(oldest);
@@ -392,7 +392,7 @@ final class ChangeFeedLoop implements Runnable {
         feed.forget(subscriber);
     }
 
-    private OperationChangeDecoder decoder(OperationLogTailer follower) {
+    private OperationChangeDecoder decoder(WalTailer follower) {
         ShardAccessor way = access;
         if (way == null) {
             throw new IllegalStateException("the feed's thread does not run");
@@ -407,7 +407,7 @@ final class ChangeFeedLoop implements Runnable {
     }
 
     private void closeTail() {
-        OperationLogTailer open = tail;
+        WalTailer open = tail;
         tail = null;
         if (open != null) {
             ChangeFeedReader.close(open);

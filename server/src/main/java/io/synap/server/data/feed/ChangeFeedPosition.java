@@ -3,8 +3,8 @@ package io.synap.server.data.feed;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.history.ShardSequenceVector;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 
@@ -12,7 +12,7 @@ import java.util.Base64;
  * A position in the feed: the sequence of each shard in a history. Immutable. The text form is a cursor, in URL-safe
  * base64: u8 version, 16 bytes history, then the sequence of each shard with seven bits in a byte.
  */
-public record ChangeFeedPosition(HistoryId history, SequenceVector sequences) {
+public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVector sequences) {
     private static final byte VERSION = 1;
     private static final int SEQUENCE_BITS = 48;
     private static final int BYTES_MAX = 1 + 16 + HashSlots.SHARDS * 7;
@@ -56,7 +56,7 @@ public record ChangeFeedPosition(HistoryId history, SequenceVector sequences) {
         if (bytes.remaining() < 1 + 16 + HashSlots.SHARDS || bytes.get() != VERSION) {
             throw invalid();
         }
-        HistoryId history = new HistoryId(bytes.getLong(), bytes.getLong());
+        ReplicationHistoryId history = new ReplicationHistoryId(bytes.getLong(), bytes.getLong());
         long[] sequences = new long[HashSlots.SHARDS];
         for (int shard = 0; shard < sequences.length; shard++) {
             sequences[shard] = sequence(bytes);
@@ -64,7 +64,7 @@ public record ChangeFeedPosition(HistoryId history, SequenceVector sequences) {
         if (bytes.hasRemaining()) {
             throw invalid();
         }
-        return new ChangeFeedPosition(history, SequenceVector.of(sequences));
+        return new ChangeFeedPosition(history, ShardSequenceVector.of(sequences));
     }
 
     private static long sequence(ByteBuffer bytes) {

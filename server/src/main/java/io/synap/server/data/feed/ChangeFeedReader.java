@@ -1,8 +1,8 @@
 package io.synap.server.data.feed;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.history.SequenceVector;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.log.WalTailer;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,19 +12,19 @@ import org.slf4j.LoggerFactory;
 abstract class ChangeFeedReader {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedReader.class);
 
-    private final ChangeFilter filter;
-    private SequenceVector position;
-    private @Nullable OperationLogTailer follower;
+    private final ChangeFeedFilter filter;
+    private ShardSequenceVector position;
+    private @Nullable WalTailer follower;
     private volatile long read;
     private long lastSearch;
 
-    ChangeFeedReader(ChangeFilter filter, SequenceVector position) {
+    ChangeFeedReader(ChangeFeedFilter filter, ShardSequenceVector position) {
         this.filter = filter;
         this.position = position;
         this.read = position.total();
     }
 
-    final ChangeFilter filter() {
+    final ChangeFeedFilter filter() {
         return filter;
     }
 
@@ -45,11 +45,11 @@ abstract class ChangeFeedReader {
     }
 
     /** The position up to which changes were handed over. */
-    final SequenceVector position() {
+    final ShardSequenceVector position() {
         return position;
     }
 
-    final void moveTo(SequenceVector place) {
+    final void moveTo(ShardSequenceVector place) {
         position = place;
         read = place.total();
     }
@@ -59,29 +59,29 @@ abstract class ChangeFeedReader {
         return read;
     }
 
-    final @Nullable OperationLogTailer follower() {
+    final @Nullable WalTailer follower() {
         return follower;
     }
 
-    final void follow(OperationLogTailer own) {
+    final void follow(WalTailer own) {
         follower = own;
     }
 
     /** Removes the follower and returns it. */
-    final @Nullable OperationLogTailer release() {
-        OperationLogTailer own = follower;
+    final @Nullable WalTailer release() {
+        WalTailer own = follower;
         follower = null;
         return own;
     }
 
     final void closeFollower() {
-        OperationLogTailer own = release();
+        WalTailer own = release();
         if (own != null) {
             close(own);
         }
     }
 
-    static void close(OperationLogTailer follower) {
+    static void close(WalTailer follower) {
         try {
             follower.close();
         } catch (IOException e) {
@@ -107,7 +107,7 @@ abstract class ChangeFeedReader {
     abstract boolean pause();
 
     /** The next changes were removed from the log; it continues at its new position, unless it has ended. */
-    abstract void trimmed(SequenceVector oldest);
+    abstract void trimmed(ShardSequenceVector oldest);
 
     /** The deadline by System.nanoTime; Long.MAX_VALUE for none. */
     abstract long deadlineNanos();

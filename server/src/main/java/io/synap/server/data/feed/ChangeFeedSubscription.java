@@ -1,7 +1,7 @@
 package io.synap.server.data.feed;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +25,8 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
     /** Owned by the feed's thread. */
     private List<ChangeFeedEntry> gathered = new ArrayList<>();
 
-    ChangeFeedSubscription(ChangeFeed feed, ChangeFilter filter, SequenceVector position, ChangeFeedListener receiver) {
+    ChangeFeedSubscription(
+            ChangeFeed feed, ChangeFeedFilter filter, ShardSequenceVector position, ChangeFeedListener receiver) {
         super(filter, position);
         this.feed = feed;
         this.receiver = receiver;
@@ -85,7 +86,7 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
     }
 
     @Override
-    void trimmed(SequenceVector oldest) {
+    void trimmed(ShardSequenceVector oldest) {
         receiver.gap(feed.cursor(position()));
     }
 

@@ -1,10 +1,10 @@
 package io.synap.server.data.feed;
 
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
 
 /** Writes changes as JSON. Confined to one event loop. */
@@ -46,7 +46,7 @@ final class ChangeJsonWriter {
     /** Writes the members for the hivellm/synap-compatible API: a message of a topic whose name contains the key. */
     void compatMembers(ResultEncoder out, ChangeFeedEntry change) {
         out.name("message_id").text(change.shard() + "-" + change.sequence());
-        out.name("topic").text(WATCH_TOPIC + NameFormatter.of(change.name()));
+        out.name("topic").text(WATCH_TOPIC + BinaryNameEscaper.of(change.name()));
         out.name("payload").beginObject();
         key(out, change);
         detail(out, change.detail());
@@ -68,7 +68,7 @@ final class ChangeJsonWriter {
             case Detail.None ignored -> {}
             case Detail.Value value -> {
                 scratch.set(value.bytes().toArray());
-                ValueJson.field(out, "value", scratch.address(), scratch.length());
+                ValueJsonCodec.field(out, "value", scratch.address(), scratch.length());
                 deadline(out, value.deadlineMillis());
             }
             case Detail.LongValue value -> {
@@ -97,6 +97,6 @@ final class ChangeJsonWriter {
     /** Writes a text, or {@code name_base64} if it is not UTF-8. */
     private void text(ResultEncoder out, String name, Bytes bytes) {
         scratch.set(bytes.toArray());
-        ValueJson.named(out, name, scratch.address(), scratch.length());
+        ValueJsonCodec.named(out, name, scratch.address(), scratch.length());
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.server.data.feed;
 
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 
@@ -16,10 +16,10 @@ final class ChangeSubscriptionSource implements SubscriptionSource {
     }
 
     @Override
-    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
-        ChangeFilter filter = ChangeFeedArguments.filter(call);
+    public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
+        ChangeFeedFilter filter = ChangeFeedArguments.filter(call);
         ChangeFeedArguments.Start start =
                 ChangeFeedArguments.start(feed, call.arguments().textOrNull(ChangeFeedDescriptors.FEED_CURSOR));
-        return new ClientChangeSubscription(feed, start.position(), start.recovered(), filter, events, sink);
+        return new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, events, sink);
     }
 }

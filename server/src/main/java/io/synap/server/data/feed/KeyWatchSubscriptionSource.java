@@ -3,7 +3,7 @@ package io.synap.server.data.feed;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.node.ShardAccessor;
@@ -31,10 +31,10 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
     }
 
     @Override
-    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         RequestParameters arguments = call.arguments();
         List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name());
-        ChangeFilter filter = ChangeFeedArguments.keys(call, keys);
+        ChangeFeedFilter filter = ChangeFeedArguments.keys(call, keys);
         long shards = ChangeFeedArguments.shards(keys);
         access.ensureServed(shards);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
@@ -48,8 +48,8 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
             // The log lacks what has happened in other groups, and what it has from an earlier stay is out of date.
             start = new ChangeFeedArguments.Start(feed.now(), false);
         }
-        ClientChangeSubscription stream =
-                new ClientChangeSubscription(feed, start.position(), start.recovered(), filter, form, sink);
+        ChangeFeedClientSubscription stream =
+                new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, form, sink);
         stream.endWith(access.groups().watches(), shards);
         try {
             access.ensureServed(shards);

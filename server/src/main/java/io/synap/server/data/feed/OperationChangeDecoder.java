@@ -2,16 +2,16 @@ package io.synap.server.data.feed;
 
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.AppendedEventCursor;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.QueueCodec;
-import io.synap.replication.history.HistoryId;
-import io.synap.replication.log.OperationLogTailer;
+import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.operation.RoomAppendCursor;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.feed.ChangeFeedEntry.Detail;
@@ -29,12 +29,12 @@ final class OperationChangeDecoder {
     private static final int RECEIPT_BYTES = Long.BYTES + Integer.BYTES;
 
     private final ShardAccessor access;
-    private final Supplier<HistoryId> history;
+    private final Supplier<ReplicationHistoryId> history;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final AppendedEventCursor events = new AppendedEventCursor();
+    private final RoomAppendCursor events = new RoomAppendCursor();
 
     // The operation.
-    private OperationLogTailer at;
+    private WalTailer at;
     private boolean withCursors;
     private long operation;
     private byte type;
@@ -49,14 +49,14 @@ final class OperationChangeDecoder {
     private boolean last;
     private @Nullable ChangeFeedEntry made;
 
-    OperationChangeDecoder(ShardAccessor access, Supplier<HistoryId> history, OperationLogTailer first) {
+    OperationChangeDecoder(ShardAccessor access, Supplier<ReplicationHistoryId> history, WalTailer first) {
         this.access = access;
         this.history = history;
         this.at = first;
     }
 
     /** Starts with the follower's operation; {@link #next} moves to its first change. */
-    void of(OperationLogTailer follower, boolean cursors) {
+    void of(WalTailer follower, boolean cursors) {
         at = follower;
         withCursors = cursors;
         operation = follower.operation();
@@ -216,7 +216,7 @@ final class OperationChangeDecoder {
                     OperationType.APPEND,
                     OperationType.SET_RANGE,
                     OperationType.TAKE -> present();
-            case OperationType.QUEUE_PUBLISH -> new Detail.Count(QueueCodec.messageCount(operation));
+            case OperationType.QUEUE_PUBLISH -> new Detail.Count(QueueOperationCodec.messageCount(operation));
             case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / RECEIPT_BYTES);
             case OperationType.ROOM_APPEND -> new Detail.Count(eventCount());
             default -> {

@@ -1,7 +1,7 @@
 /**
  * The change feed: the changes of all shards in their order, read from any position that the operation log still has.
  * Clients read pages, subscribe, or watch keys. Reading order: {@code ChangeFeedEntry}, {@code ChangeFeedPosition},
- * {@code ChangeFeed}, {@code ChangeFeedLoop}, {@code ClientChangeSubscription}.
+ * {@code ChangeFeed}, {@code ChangeFeedLoop}, {@code ChangeFeedClientSubscription}.
  */
 @NullMarked
 package io.synap.server.data.feed;

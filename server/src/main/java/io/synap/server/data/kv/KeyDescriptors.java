@@ -1,11 +1,11 @@
 package io.synap.server.data.kv;
 
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
-import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
+import static io.synap.protocol.command.RedisCommandFlag.FAST;
 import static io.synap.server.data.kv.KvFields.DESTINATION;
 import static io.synap.server.data.kv.KvFields.KEY;
 import static io.synap.server.data.kv.KvFields.REPLACE;
@@ -13,39 +13,39 @@ import static io.synap.server.data.kv.KvFields.SOURCE;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 
 /** The commands on keys, their expiry and the keyspace. Immutable. */
 public final class KeyDescriptors {
     // These routes have handlers of their own.
-    static final Route DELETE_ROUTE = Route.delete("/api/v1/kv/{key}")
+    static final CommandRoute DELETE_ROUTE = CommandRoute.delete("/api/v1/kv/{key}")
             .withPreconditions()
             .about("Delete a key: 204, or 404 if it is absent.")
             .query(FieldSchema.NONE)
             .answers(FieldSchema.NONE);
 
-    static final Route RENAME_ROUTE = Route.post("/api/v1/kv/{key}/rename")
+    static final CommandRoute RENAME_ROUTE = CommandRoute.post("/api/v1/kv/{key}/rename")
             .about("Rename a key.")
             .reads(DESTINATION, optional(KvFields.RENAME_NX))
-            .answers(CommonFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
+            .answers(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
 
-    static final Route TYPE_ROUTE = Route.get("/api/v1/kv/{key}/type")
+    static final CommandRoute TYPE_ROUTE = CommandRoute.get("/api/v1/kv/{key}/type")
             .about("Return the type of a value, or none.")
             .answers(KvFields.VALUE_TYPE);
 
-    static final Route EXISTS_ROUTE = Route.get("/api/v1/kv/{key}/exists")
+    static final CommandRoute EXISTS_ROUTE = CommandRoute.get("/api/v1/kv/{key}/exists")
             .about("Return whether a key exists.")
             .answers(KvFields.EXISTS);
 
-    static final Route EXPIRE_ROUTE = Route.post("/api/v1/kv/{key}/expire")
+    static final CommandRoute EXPIRE_ROUTE = CommandRoute.post("/api/v1/kv/{key}/expire")
             .about("Set the deadline of a key.")
             .reads(optional(
                     KvFields.TTL_MS,
@@ -59,19 +59,19 @@ public final class KeyDescriptors {
                     KvFields.LT))
             .answers(KvFields.APPLIED);
 
-    static final Route TTL_ROUTE = Route.get("/api/v1/kv/{key}/ttl")
+    static final CommandRoute TTL_ROUTE = CommandRoute.get("/api/v1/kv/{key}/ttl")
             .about("Return the remaining time to live of a key; null if it has no deadline.")
             .answers(KvFields.EXPIRY_TIMES);
 
-    static final Route PERSIST_ROUTE = Route.post("/api/v1/kv/{key}/persist")
+    static final CommandRoute PERSIST_ROUTE = CommandRoute.post("/api/v1/kv/{key}/persist")
             .about("Remove the deadline of a key.")
             .answers(KvFields.APPLIED);
 
-    static final Route PAGE_ROUTE = Route.get("/api/v1/kv")
+    static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/kv")
             .about("List keys by prefix or glob in pages.")
             .answers(pageOf(KvFields.KEY_INFO, "The keys. A page can be short or empty although more follow."));
 
-    static final Route FLUSH_ROUTE = Route.delete("/api/v1/kv")
+    static final CommandRoute FLUSH_ROUTE = CommandRoute.delete("/api/v1/kv")
             .about("Delete all keys; requires confirm=all.")
             .query(KvFields.CONFIRM);
 
@@ -84,11 +84,11 @@ public final class KeyDescriptors {
 
     static final CommandSpec DEL = RETRIED.write("kv.del", "Removes keys.")
             .takes(optional(KvFields.DEL_IF_VERSION))
-            .answers(CommonFields.DELETED, KEY)
+            .answers(CommonCommandFields.DELETED, KEY)
             .redis("DEL", -2, KeySpec.ALL)
             .countedAs("delete")
             .at(DELETE_ROUTE)
-            .at(Route.delete("/kv/del/{key}").compatible().about("Delete a key."));
+            .at(CommandRoute.delete("/kv/del/{key}").compatible().about("Delete a key."));
     static final CommandSpec UNLINK =
             RETRIED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
@@ -96,48 +96,50 @@ public final class KeyDescriptors {
             .answers(integer("deleted", "The number of deleted keys."))
             .of(ResourceKind.KEY, KvFields.KEYS)
             .retried(RetrySafety.IN_SESSION)
-            .at(Route.post("/api/v1/kv/mdel"));
+            .at(CommandRoute.post("/api/v1/kv/mdel"));
     static final CommandSpec EXISTS = ON_KEY.read("kv.exists", "Counts the keys that exist.")
             .answers(KEY, KvFields.EXISTS)
             .redis("EXISTS", -2, KeySpec.ALL, FAST);
     static final CommandSpec TOUCH = ON_KEY.read("kv.touch", "Counts the keys that exist, and marks them as used.")
             .takes(optional(KEY, KvFields.KEYS))
-            .answers(CommonFields.COUNT)
+            .answers(CommonCommandFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
             .countedAs("exists");
     static final CommandSpec KEY_RENAME = TWO_KEYS.modify("key.rename", "Renames a key.")
             .redis("RENAME", 3, KeySpec.TWO)
             .at(RENAME_ROUTE)
-            .at(Route.post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(CommandRoute.post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_RENAMENX = TWO_KEYS.modify(
                     "key.renamenx", "Renames a key, if no key has the new name.")
             .redis("RENAMENX", 3, KeySpec.TWO, FAST)
             .countedAs("rename")
-            .at(Route.post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(CommandRoute.post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_COPY = TWO_KEYS.modify("key.copy", "Copies a value to another key.")
             .takes(optional(REPLACE))
             .redis("COPY", -3, KeySpec.TWO, DENYOOM)
-            .at(Route.post("/api/v1/kv/{key}/copy")
+            .at(CommandRoute.post("/api/v1/kv/{key}/copy")
                     .about("Copy a value to another key.")
                     .reads(DESTINATION, optional(REPLACE))
-                    .answers(CommonFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
-            .at(Route.post("/key/{key}/copy").compatible().reads(optional(SOURCE), DESTINATION, optional(REPLACE)));
+                    .answers(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
+            .at(CommandRoute.post("/key/{key}/copy")
+                    .compatible()
+                    .reads(optional(SOURCE), DESTINATION, optional(REPLACE)));
     static final CommandSpec KEY_TYPE = GENERIC.read("key.type", "Returns the type of a value.")
             .answers(KEY, KvFields.VALUE_TYPE)
             .of(ResourceKind.KEY, KEY)
             .redis("TYPE", 2, KeySpec.ONE, FAST)
             .at(TYPE_ROUTE)
-            .at(Route.get("/key/{key}/type").compatible());
+            .at(CommandRoute.get("/key/{key}/type").compatible());
     static final CommandSpec KEY_EXISTS = GENERIC.read("key.exists", "Returns whether a key exists.")
             .answers(KEY, KvFields.EXISTS)
             .of(ResourceKind.KEY, KEY)
             .at(EXISTS_ROUTE)
-            .at(Route.get("/key/{key}/exists").compatible());
+            .at(CommandRoute.get("/key/{key}/exists").compatible());
     static final CommandSpec KEY_RANDOMKEY = GENERIC.read("key.randomkey", "Returns a random key.")
             .answers(string("key", "Some key; null if there is none.").orNull())
             .redis("RANDOMKEY", 1, KeySpec.NONE)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/key/randomkey").compatible());
+            .at(CommandRoute.get("/key/randomkey").compatible());
     static final CommandSpec OBJECT = GENERIC.other(Permission.READ, "key.object", "Shows how a value is stored.")
             .redisOnly("OBJECT", -2, KeySpec.NONE);
     static final CommandSpec MEMORY_USAGE = GENERIC.read("memory.usage", "Returns how much memory a key takes.")
@@ -146,7 +148,7 @@ public final class KeyDescriptors {
                     integer("bytes", "The memory of the key and its value."),
                     string("human", "The same with a unit."))
             .of(ResourceKind.KEY, KEY)
-            .at(Route.get("/memory/{key}/usage").compatible());
+            .at(CommandRoute.get("/memory/{key}/usage").compatible());
     public static final CommandSpec DUMP =
             GENERIC.read("key.dump", "Returns a value in the RDB format.").redisOnly("DUMP", 2, KeySpec.ONE);
     public static final CommandSpec RESTORE = GENERIC.write("key.restore", "Creates a key from what DUMP has returned.")
@@ -185,13 +187,13 @@ public final class KeyDescriptors {
             .redis("PERSIST", 2, KeySpec.ONE, FAST)
             .at(PERSIST_ROUTE);
     static final CommandSpec SCAN = ALL.read("kv.scan", "Returns keys page by page.")
-            .takes(optional(CommonFields.PREFIX, KvFields.PATTERN), CommonFields.PAGING)
-            .answers(KvFields.SCAN_KEYS, CommonFields.COUNT, CommonFields.NEXT_CURSOR)
+            .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
+            .answers(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
             .redis("SCAN", -2, KeySpec.NONE)
             .at(PAGE_ROUTE);
     static final CommandSpec KEYS = ALL.read("kv.keys", "Returns the keys that match a pattern.")
-            .takes(optional(CommonFields.PREFIX, KvFields.PATTERN), CommonFields.PAGING)
-            .answers(KvFields.SCAN_KEYS, CommonFields.COUNT, CommonFields.NEXT_CURSOR)
+            .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
+            .answers(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
             .redis("KEYS", 2, KeySpec.NONE)
             .with(CommandTrait.DANGEROUS);
     static final CommandSpec DBSIZE = ALL.read("kv.dbsize", "Returns the number of keys.")
@@ -201,8 +203,8 @@ public final class KeyDescriptors {
     static final CommandSpec STATS = ALL.read("kv.stats", "Returns figures about all keys.")
             .answers(KvFields.KEY_STATS)
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/api/v1/kv-stats"))
-            .at(Route.get("/kv/stats").compatible());
+            .at(CommandRoute.get("/api/v1/kv-stats"))
+            .at(CommandRoute.get("/kv/stats").compatible());
     static final CommandSpec MOVE =
             GENERIC.modify("key.move", "Moves a key to another database.").redisOnly("MOVE", 3, KeySpec.ONE, FAST);
     static final CommandSpec SWAPDB = ALL.modify("kv.swapdb", "Exchanges two databases.")

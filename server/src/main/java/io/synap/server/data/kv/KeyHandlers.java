@@ -7,7 +7,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
 
 /**
@@ -56,7 +56,7 @@ final class KeyHandlers {
                 call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
         ResultEncoder out = call.out().beginObject();
         out.name("deleted").flag(store.delete(version, false));
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.endObject();
     }
 
@@ -67,7 +67,7 @@ final class KeyHandlers {
     private void exists(CommandCall call) {
         store.key(call);
         ResultEncoder out = call.out().beginObject();
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("exists").flag(replies.exists()).endObject();
     }
 
@@ -110,7 +110,7 @@ final class KeyHandlers {
     private void type(CommandCall call) {
         store.key(call);
         ResultEncoder out = call.out().beginObject();
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("type").text(replies.type()).endObject();
     }
 

@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
@@ -27,7 +27,8 @@ final class KeyScanFilter {
     }
 
     static KeyScanFilter of(RequestParameters arguments) {
-        return new KeyScanFilter(arguments.textOrNull(KvFields.PATTERN), arguments.textOrNull(CommonFields.PREFIX));
+        return new KeyScanFilter(
+                arguments.textOrNull(KvFields.PATTERN), arguments.textOrNull(CommonCommandFields.PREFIX));
     }
 
     boolean matches(long key, int length) {

@@ -2,7 +2,7 @@ package io.synap.server.data.kv;
 
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.server.core.command.ResourceAccessFilter;
-import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * first step of the page. A page also ends before a shard that another shard group serves; that group answers the next
  * one.
  */
-final class KeyScanPageWriter implements IncrementalReply {
+final class KeyScanPageWriter implements SlicedReplyWriter {
     /** Writes an entry that matches. */
     interface Item {
         void write(ResultEncoder out, long entry);

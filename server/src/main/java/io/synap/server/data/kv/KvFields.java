@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import static io.synap.protocol.command.CommonFields.ENCODING;
+import static io.synap.protocol.command.CommonCommandFields.ENCODING;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -18,7 +18,7 @@ import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -115,13 +115,13 @@ final class KvFields {
                     ENCODING,
                     VERSION.about("As in GET /api/v1/kv/{key}."),
                     TTL_MS.about("As in GET /api/v1/kv/{key}."),
-                    CommonFields.ERROR));
+                    CommonCommandFields.ERROR));
     static final FieldSchema BARE_RESULT = ofValue(
             anyOf(STRING, arrayOf(JsonType.INTEGER), SHORT_VALUE, JsonType.NULL),
             "The value; with version=true an object. For an absent key, null or an object with error.");
     static final FieldSchema ENCODED_VALUE = optional(TEXT_VALUE, VALUE_BASE64, ENCODING);
     static final FieldSchema SET_RESULT = FieldSchema.of(
-            CommonFields.SUCCESS,
+            CommonCommandFields.SUCCESS,
             KEY,
             flag("written", "False if a condition has prevented the write."),
             VERSION,
@@ -136,7 +136,7 @@ final class KvFields {
             integer("value", "The sum."),
             optional(string("value_text", "The sum as text, if a double cannot hold it.")),
             VERSION);
-    static final FieldSchema MOVED = FieldSchema.of(CommonFields.SUCCESS, SOURCE_KEY, DESTINATION);
+    static final FieldSchema MOVED = FieldSchema.of(CommonCommandFields.SUCCESS, SOURCE_KEY, DESTINATION);
     static final FieldSchema EXPIRY_TIMES = FieldSchema.of(
             integer("ttl", "The remaining seconds.").orNull(),
             integer("ttl_ms", "The remaining milliseconds.").orNull(),

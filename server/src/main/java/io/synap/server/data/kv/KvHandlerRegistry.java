@@ -4,7 +4,7 @@ import io.synap.engine.StorageEngine;
 import io.synap.server.core.admin.ServerAdmin;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import java.util.random.RandomGenerator;
 
 /** Registers the key-value handlers. Confined to one event loop. */
@@ -30,7 +30,7 @@ public final class KvHandlerRegistry {
         new MultiKeyRestHandlers(store, batches, replies).register(registry);
     }
 
-    public void register(HttpRoutes routes) {
+    public void register(HttpRouteBinder routes) {
         new KvValueHttpHandlers(store, replies).register(routes);
     }
 }

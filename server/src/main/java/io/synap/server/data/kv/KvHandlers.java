@@ -3,21 +3,21 @@ package io.synap.server.data.kv;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +70,7 @@ final class KvHandlers {
 
     private void set(CommandCall call, JsonObjectReader fields, int condition) {
         store.key(call);
-        ValueJson.read(fields, store.value);
+        ValueJsonCodec.read(fields, store.value);
         long now = store.now();
         long expiry = TtlArgumentParser.readExpiry(fields.find(KvFields.EXPIRY), now);
         KvSetOptions options =
@@ -80,12 +80,12 @@ final class KvHandlers {
         }
         OperationOutcome outcome = store.set(options);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("written").flag(outcome.done()).name("version").number(outcome.version());
         NativeByteString old = store.old();
         if (fields.flag(KvFields.GET) && old != null) {
             out.name("old_value");
-            ValueJson.natural(out, old.address(), old.length());
+            ValueJsonCodec.natural(out, old.address(), old.length());
         }
         out.endObject();
     }
@@ -126,20 +126,20 @@ final class KvHandlers {
 
     private void incrementFloat(CommandCall call) {
         store.key(call);
-        ValueJson.read(call.payload().any(KvFields.DECIMAL_AMOUNT), store.value);
+        ValueJsonCodec.read(call.payload().any(KvFields.DECIMAL_AMOUNT), store.value);
         replies.decimalSum(call, store.incrementFloat());
     }
 
     private void append(CommandCall call) {
         store.key(call);
-        ValueJson.read(call.payload(), store.value);
+        ValueJsonCodec.read(call.payload(), store.value);
         KvReplyWriter.length(call, store.append());
     }
 
     private void setRange(CommandCall call) {
         store.key(call);
         long offset = call.payload().integer(KvFields.OFFSET);
-        ValueJson.read(call.payload(), store.value);
+        ValueJsonCodec.read(call.payload(), store.value);
         KvReplyWriter.length(call, store.setRange(offset));
     }
 
@@ -158,21 +158,21 @@ final class KvHandlers {
         if (found == null || found.length() == 0) {
             call.absent("Key not found or range empty");
         } else {
-            ValueJson.bare(call.out(), found.address(), found.length());
+            ValueJsonCodec.bare(call.out(), found.address(), found.length());
         }
     }
 
     private void getSet(CommandCall call) {
         store.key(call);
-        ValueJson.read(call.payload(), store.value);
+        ValueJsonCodec.read(call.payload(), store.value);
         store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
-        ValueJson.bareOrNull(call.out(), store.old());
+        ValueJsonCodec.bareOrNull(call.out(), store.old());
     }
 
     private void getDelete(CommandCall call) {
         store.key(call);
         store.delete(-1, true);
-        ValueJson.bareOrNull(call.out(), store.old());
+        ValueJsonCodec.bareOrNull(call.out(), store.old());
     }
 
     /** Returns the value and changes its deadline, or removes it with {@code persist}. */
@@ -188,7 +188,7 @@ final class KvHandlers {
         }
         store.key(call);
         if (store.readAndExpire(deadline)) {
-            ValueJson.bareOrNull(call.out(), store.old());
+            ValueJsonCodec.bareOrNull(call.out(), store.old());
         } else {
             call.absent("Key not found");
         }
@@ -202,11 +202,11 @@ final class KvHandlers {
     private void getAll(CommandCall call) {
         JsonNode keys = batches.keys(call);
         ResultEncoder out = call.out().beginObject().name("values").beginArray();
-        IncrementalReply reading = batches.reading(keys, (target, entry) -> {
+        SlicedReplyWriter reading = batches.reading(keys, (target, entry) -> {
             if (entry == 0) {
                 target.nullValue();
             } else {
-                ValueJson.natural(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
+                ValueJsonCodec.natural(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
             }
         });
         if (!reading.write(out)) {
@@ -217,7 +217,7 @@ final class KvHandlers {
     private void scan(CommandCall call) {
         JsonObjectReader payload = call.payload();
         // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
-        list(call, payload.textOrNull(CommonFields.CURSOR), batches.limit(payload));
+        list(call, payload.textOrNull(CommonCommandFields.CURSOR), batches.limit(payload));
     }
 
     private void keys(CommandCall call) {
@@ -249,7 +249,7 @@ final class KvHandlers {
     }
 
     private static void writeName(ResultEncoder out, long entry) {
-        ValueJson.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        ValueJsonCodec.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
     }
 
     private static void endNames(ResultEncoder out, int count, @Nullable String cursor) {

@@ -12,7 +12,7 @@ import io.synap.server.core.node.KeyCounts;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.kv.KvService.Move;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -54,16 +54,16 @@ public final class KvReplyWriter {
             out.beginArray().octets(address, length);
             out.endArray();
         } else {
-            ValueJson.bare(out, address, length);
+            ValueJsonCodec.bare(out, address, length);
         }
     }
 
     /** Writes a value with its key, version and remaining time to live. */
     public void described(ResultEncoder out, long entry) {
         out.beginObject();
-        ValueJson.key(out, store.key);
-        ValueJson.field(out, "value", KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
-        LargeValueJsonFrame.ending(out, KeyValueEntry.version(entry), ttlMillis(entry));
+        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.field(out, "value", KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
+        LargeValueJsonEnvelope.ending(out, KeyValueEntry.version(entry), ttlMillis(entry));
     }
 
     /** As {@link #described}, for a large value that is sent after the shard's lock is released. */
@@ -71,7 +71,7 @@ public final class KvReplyWriter {
         return retain(
                 entry,
                 LargeValueBody.Form.TEXT,
-                new LargeValueJsonFrame(store.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
+                new LargeValueJsonEnvelope(store.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
     }
 
     /** The JSON around a large value that is sent as a string. */
@@ -119,7 +119,7 @@ public final class KvReplyWriter {
     void decimalSum(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject().name("value");
-        ValueJson.bareOrNull(out, store.old());
+        ValueJsonCodec.bareOrNull(out, store.old());
         out.name("version").number(outcome.version()).endObject();
     }
 
@@ -149,9 +149,9 @@ public final class KvReplyWriter {
             case TARGET_EXISTS -> throw new SynapException(ErrorCode.KEY_EXISTS);
         }
         out.beginObject().name("success").flag(true).name("source");
-        ValueJson.bare(out, store.key.address(), store.key.length());
+        ValueJsonCodec.bare(out, store.key.address(), store.key.length());
         out.name("destination");
-        ValueJson.bare(out, store.destination.address(), store.destination.length());
+        ValueJsonCodec.bare(out, store.destination.address(), store.destination.length());
         out.endObject();
     }
 
@@ -203,7 +203,7 @@ public final class KvReplyWriter {
     }
 
     void key(ResultEncoder out, Bytes key) {
-        ValueJson.bare(out, gathered.set(key.toArray()).address(), gathered.length());
+        ValueJsonCodec.bare(out, gathered.set(key.toArray()).address(), gathered.length());
     }
 
     /** Deletes all keys, and answers their number. */
@@ -239,7 +239,7 @@ public final class KvReplyWriter {
                 .keys()
                 .randomEntry(
                         random.nextLong(),
-                        entry -> ValueJson.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
+                        entry -> ValueJsonCodec.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
         if (out.size() == before) {
             out.nullValue();
         }
@@ -255,7 +255,7 @@ public final class KvReplyWriter {
     void memoryUsage(ResultEncoder out) {
         long bytes = usage();
         out.beginObject();
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("bytes").number(bytes).name("human").text(human(bytes)).endObject();
     }
 

@@ -1,7 +1,7 @@
 package io.synap.server.data.kv;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -51,13 +51,13 @@ public final class KvService {
      * @param version the version that the key must have with IF_VERSION; 0 if it must be absent
      */
     public OperationOutcome set(
-            NativeRange key, NativeRange value, int flags, long deadline, long version, ValueSink old) {
+            NativeRange key, NativeRange value, int flags, long deadline, long version, OperationResultSink old) {
         int all = withVersion(flags) | withDeadline(deadline);
         return write(OperationType.SET, all, key, value.address(), value.length(), deadline, version, old);
     }
 
     /** Deletes a key; the flags can be IF_VERSION and RETURN_OLD. */
-    public OperationOutcome delete(NativeRange key, int flags, long version, ValueSink old) {
+    public OperationOutcome delete(NativeRange key, int flags, long version, OperationResultSink old) {
         return write(OperationType.DELETE, withVersion(flags), key, 0, 0, 0, version, old);
     }
 
@@ -79,7 +79,7 @@ public final class KvService {
      * Reads a key and changes its deadline in one step; a deadline of 0 removes it. Returns false if the key is absent. If the
      * reader throws, nothing was changed.
      */
-    public boolean readAndExpire(NativeRange key, long deadline, ValueSink reader) {
+    public boolean readAndExpire(NativeRange key, long deadline, OperationResultSink reader) {
         long address = key.address();
         int length = key.length();
         long shard = 1L << HashSlots.shardOf(address, length);
@@ -119,7 +119,7 @@ public final class KvService {
     }
 
     /** Adds a decimal number, which is text; the sink receives the new value. */
-    public OperationOutcome incrementFloat(NativeRange key, NativeRange delta, ValueSink result) {
+    public OperationOutcome incrementFloat(NativeRange key, NativeRange delta, OperationResultSink result) {
         return write(OperationType.INCREMENT_FLOAT, 0, key, delta.address(), delta.length(), 0, 0, result);
     }
 
@@ -145,7 +145,7 @@ public final class KvService {
      *
      * @throws SynapException WRONG_TYPE if the key holds something else
      */
-    public RateLimit.Taken take(NativeRange key, RateLimit limit, long quantity) {
+    public RateLimit.AcquireResult take(NativeRange key, RateLimit limit, long quantity) {
         int length = key.length();
         int flags = OperationFlags.HAS_ARGUMENT;
         long operation = access.scratch(EncodedOperation.prefixLength(flags) + length + (long) Long.BYTES);
@@ -204,7 +204,7 @@ public final class KvService {
             int valueLength,
             long deadline,
             long argument,
-            ValueSink sink) {
+            OperationResultSink sink) {
         int keyLength = key.length();
         long operation = access.scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
         long at = EncodedOperation.putPrefix(operation, type, flags, keyLength, valueLength, deadline, argument);

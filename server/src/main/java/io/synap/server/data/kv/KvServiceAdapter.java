@@ -4,8 +4,8 @@ import static io.synap.server.core.dispatch.OperationOutcomes.checked;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.kv.KeyScanVisitor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -13,7 +13,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -35,10 +35,10 @@ public final class KvServiceAdapter {
     private final ShardAccessor access;
     private final NativeByteString old = new NativeByteString();
     private boolean oldPresent;
-    private final ValueSink keepOld = this::keepOld;
+    private final OperationResultSink keepOld = this::keepOld;
     private boolean isString;
-    private final EntryVisitor noteType = entry -> isString = KeyValueEntry.isString(entry);
-    private final ValueSink noteOld = entry -> oldPresent = true;
+    private final KeyScanVisitor noteType = entry -> isString = KeyValueEntry.isString(entry);
+    private final OperationResultSink noteOld = entry -> oldPresent = true;
 
     KvServiceAdapter(KvService commands) {
         this.commands = commands;
@@ -140,7 +140,7 @@ public final class KvServiceAdapter {
         return outcome;
     }
 
-    private OperationOutcome set(KvSetOptions options, int flags, ValueSink sink) {
+    private OperationOutcome set(KvSetOptions options, int flags, OperationResultSink sink) {
         ensureLogCapacity(value.length());
         oldPresent = false;
         return checked(commands.set(key, value, flags, stored(options.deadline()), options.version(), sink));
@@ -184,7 +184,7 @@ public final class KvServiceAdapter {
     }
 
     /** Takes from the rate limiter under the key. */
-    RateLimit.Taken take(RateLimit limit, long quantity) {
+    RateLimit.AcquireResult take(RateLimit limit, long quantity) {
         ensureLogCapacity(Long.BYTES);
         return commands.take(key, limit, quantity);
     }
@@ -235,27 +235,27 @@ public final class KvServiceAdapter {
     }
 
     /** Reads the entry of {@link #key} under its shard's lock; false if the key is absent. */
-    public boolean read(EntryVisitor reader) {
+    public boolean read(KeyScanVisitor reader) {
         return visit(access.openEntry(key.address(), key.length()), reader, true);
     }
 
     /** As {@link #read}; throws WRONG_TYPE if the key is a collection. */
-    public boolean readString(EntryVisitor reader) {
+    public boolean readString(KeyScanVisitor reader) {
         return read(entry -> reader.entry(KvService.requireString(entry)));
     }
 
     /** As {@link #read}, but does not count as a use of the value. */
-    boolean peek(EntryVisitor reader) {
+    boolean peek(KeyScanVisitor reader) {
         return visit(access.peekEntry(key.address(), key.length()), reader, true);
     }
 
     /** As {@link #peek}, but does not notify subscribers of a miss. */
-    boolean inspect(EntryVisitor reader) {
+    boolean inspect(KeyScanVisitor reader) {
         return visit(access.peekEntry(key.address(), key.length()), reader, false);
     }
 
     /** Passes an open entry to the reader and closes it. */
-    private boolean visit(long entry, EntryVisitor reader, boolean tellsMiss) {
+    private boolean visit(long entry, KeyScanVisitor reader, boolean tellsMiss) {
         try {
             if (entry != 0) {
                 reader.entry(entry);
@@ -271,7 +271,7 @@ public final class KvServiceAdapter {
     /** Delays the command until the log has capacity for an operation with the key and that many more bytes. */
     void ensureLogCapacity(long bytes) {
         if (!access.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
     }
 

@@ -1,17 +1,17 @@
 package io.synap.server.data.kv;
 
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
-import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommandRoute.put;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.JsonType.ANY;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
-import static io.synap.protocol.command.Route.put;
+import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
+import static io.synap.protocol.command.RedisCommandFlag.FAST;
 import static io.synap.server.data.kv.KvFields.AMOUNT;
 import static io.synap.server.data.kv.KvFields.BARE_RESULT;
 import static io.synap.server.data.kv.KvFields.ENCODED_VALUE;
@@ -29,25 +29,25 @@ import static io.synap.server.data.kv.KvFields.XX;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 
 /** The commands on the values of keys. Immutable. */
 public final class KvValueDescriptors {
     // These routes have handlers of their own.
-    static final Route GET_ROUTE = get("/api/v1/kv/{key}")
+    static final CommandRoute GET_ROUTE = get("/api/v1/kv/{key}")
             .withPreconditions()
             .answersAs("application/json", "application/octet-stream")
             .about("Read a value, with its version as entity tag.")
             .query(optional(KvFields.RAW))
             .answers(optional(KEY, KvFields.KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
 
-    static final Route PUT_ROUTE = put("/api/v1/kv/{key}")
-            .body(Route.Body.RAW)
+    static final CommandRoute PUT_ROUTE = put("/api/v1/kv/{key}")
+            .body(CommandRoute.Body.RAW)
             .withPreconditions()
             .about("Set a value: the body as it is, or a JSON object.")
             .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
@@ -55,37 +55,37 @@ public final class KvValueDescriptors {
             .answers(
                     optional(KEY, KvFields.KEY_BASE64),
                     VERSION,
-                    CommonFields.CREATED,
+                    CommonCommandFields.CREATED,
                     optional(
                             KvFields.OLD_VALUE,
                             string("old_value_base64", "The previous value, if it is not UTF-8."),
-                            CommonFields.ENCODING));
+                            CommonCommandFields.ENCODING));
 
-    static final Route GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
+    static final CommandRoute GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
             .about("Set a value and return the old one.")
             .answers(
                     optional(
                             string("value", "The previous value; null if the key was absent.")
                                     .orNull(),
                             KvFields.VALUE_BASE64,
-                            CommonFields.ENCODING),
+                            CommonCommandFields.ENCODING),
                     VERSION);
 
-    static final Route GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
+    static final CommandRoute GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
             .about("Delete a key and return its value.")
             .answers(ENCODED_VALUE);
 
-    static final Route MGET_ROUTE = post("/api/v1/kv/mget")
+    static final CommandRoute MGET_ROUTE = post("/api/v1/kv/mget")
             .about("Read several keys.")
             .answers(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
 
-    static final Route MSET_ROUTE =
-            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, CommonFields.COUNT);
+    static final CommandRoute MSET_ROUTE =
+            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, CommonCommandFields.COUNT);
 
-    static final Route MSETNX_ROUTE =
+    static final CommandRoute MSETNX_ROUTE =
             post("/api/v1/kv/msetnx").about("Set several keys in one step if none of them exists.");
 
-    static final Route GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
+    static final CommandRoute GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
             .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
             .answers(ENCODED_VALUE);
 

@@ -9,8 +9,8 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.core.value.ValueJsonCodec;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.EntityTags;
@@ -28,7 +28,7 @@ final class KvValueHttpHandlers {
         this.replies = replies;
     }
 
-    void register(HttpRoutes routes) {
+    void register(HttpRouteBinder routes) {
         routes.add(KvValueDescriptors.GET_ROUTE, this::get)
                 .add(KvValueDescriptors.PUT_ROUTE, this::put)
                 .add(KeyDescriptors.DELETE_ROUTE, this::delete);
@@ -90,7 +90,7 @@ final class KvValueHttpHandlers {
                 throw JsonObjectReader.invalid("options belong in the JSON body, or in the query if the body is bytes");
             }
             JsonObjectReader fields = exchange.fields();
-            ValueJson.read(fields, store.value);
+            ValueJsonCodec.read(fields, store.value);
             options = KvSetOptions.of(fields, store.now());
         } else {
             store.value.set(exchange.body());
@@ -104,11 +104,11 @@ final class KvValueHttpHandlers {
         boolean created = !store.wasPresent();
         exchange.status(created ? 201 : 200).version(outcome.version());
         ResultEncoder out = exchange.out().beginObject();
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("version").number(outcome.version()).name("created").flag(created);
         NativeByteString old = store.old();
         if (options.returnsOld() && old != null) {
-            ValueJson.field(out, "old_value", old.address(), old.length());
+            ValueJsonCodec.field(out, "old_value", old.address(), old.length());
         }
         out.endObject();
     }

@@ -2,7 +2,7 @@ package io.synap.server.data.kv;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.KeyScanVisitor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -10,12 +10,12 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.Map;
 
 /** The commands on several keys. Confined to one event loop. */
@@ -61,13 +61,13 @@ final class MultiKeyOperations {
     }
 
     /** Reads the keys one after another into an open array, which it ends. The keys are not read at the same moment. */
-    IncrementalReply reading(JsonNode keys, Reader reader) {
-        return new IncrementalReply() {
+    SlicedReplyWriter reading(JsonNode keys, Reader reader) {
+        return new SlicedReplyWriter() {
             private int next;
 
             @Override
             public boolean write(ResultEncoder out) {
-                EntryVisitor visitor = entry -> reader.read(out, KeyValueEntry.isString(entry) ? entry : 0);
+                KeyScanVisitor visitor = entry -> reader.read(out, KeyValueEntry.isString(entry) ? entry : 0);
                 int before = out.size();
                 int end = Math.min(keys.size(), next + READS_PER_TURN);
                 while (next < end && out.size() - before < READ_BYTES_PER_TURN) {
@@ -93,8 +93,8 @@ final class MultiKeyOperations {
      * Deletes the keys one after another, a limited number in a turn of the event loop. If the log is full, it continues
      * later.
      */
-    IncrementalReply deletion(JsonNode keys) {
-        return new IncrementalReply() {
+    SlicedReplyWriter deletion(JsonNode keys) {
+        return new SlicedReplyWriter() {
             private int next;
             private int deleted;
 
@@ -170,13 +170,13 @@ final class MultiKeyOperations {
 
     /** Adds {@link KvServiceAdapter#key} with this value. */
     private long add(JsonNode value) {
-        ValueJson.read(value, store.value);
+        ValueJsonCodec.read(value, store.value);
         return addToBatch(0);
     }
 
     private long add(JsonObjectReader fields) {
         store.key(fields);
-        ValueJson.read(fields, store.value);
+        ValueJsonCodec.read(fields, store.value);
         return addToBatch(TtlArgumentParser.read(fields, store.now()));
     }
 
@@ -193,7 +193,7 @@ final class MultiKeyOperations {
     /** Writes a key with the metadata of its value. */
     void describe(ResultEncoder out, long entry) {
         out.beginObject();
-        ValueJson.key(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        ValueJsonCodec.key(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
         out.name("version").number(KeyValueEntry.version(entry));
         out.name("length")
                 .number(

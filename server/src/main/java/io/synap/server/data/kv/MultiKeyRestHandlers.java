@@ -3,16 +3,16 @@ package io.synap.server.data.kv;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 
 /** Handles the commands on all keys and on several keys with the results of REST. Confined to one event loop. */
 final class MultiKeyRestHandlers {
@@ -42,14 +42,14 @@ final class MultiKeyRestHandlers {
     private void page(CommandCall call) {
         RequestParameters arguments = call.arguments();
         String pattern = arguments.textOrNull(KvFields.PATTERN);
-        String prefix = arguments.textOrNull(CommonFields.PREFIX);
+        String prefix = arguments.textOrNull(CommonCommandFields.PREFIX);
         int limit = batches.limit(arguments);
         ResourceAccessFilter allowed = call.allowed();
         KeyScanPageWriter scan = new KeyScanPageWriter(
                 store.access(),
                 allowed,
                 new KeyScanFilter(pattern, prefix),
-                arguments.textOrNull(CommonFields.CURSOR),
+                arguments.textOrNull(CommonCommandFields.CURSOR),
                 limit,
                 PAGE_VISITS_MAX,
                 batches::describe,
@@ -76,7 +76,7 @@ final class MultiKeyRestHandlers {
     private void get(CommandCall call) {
         JsonNode keys = batches.keys(call);
         ResultEncoder out = ListPagination.begin(call);
-        IncrementalReply reading = batches.reading(keys, this::writeFound);
+        SlicedReplyWriter reading = batches.reading(keys, this::writeFound);
         if (!reading.write(out)) {
             call.defer(reading);
         }
@@ -84,11 +84,11 @@ final class MultiKeyRestHandlers {
 
     private void writeFound(ResultEncoder out, long entry) {
         out.beginObject();
-        ValueJson.key(out, store.key);
+        ValueJsonCodec.key(out, store.key);
         out.name("found").flag(entry != 0);
         if (entry != 0) {
-            ValueJson.field(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
-            LargeValueJsonFrame.ending(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
+            ValueJsonCodec.field(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
+            LargeValueJsonEnvelope.ending(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
         } else {
             out.endObject();
         }

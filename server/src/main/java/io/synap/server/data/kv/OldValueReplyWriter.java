@@ -1,9 +1,9 @@
 package io.synap.server.data.kv;
 
 import io.synap.engine.Shard;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The operation calls it in the middle of a change, where nothing may fail. So it reserves memory before, and only
  * retains a large value, which it writes later.
  */
-final class OldValueReplyWriter implements ValueSink {
+final class OldValueReplyWriter implements OperationResultSink {
     private final RespReplyEncoder reply;
     private @Nullable Shard shard;
-    private @Nullable LargeValue large;
+    private @Nullable LargeValueHandle large;
     private boolean any;
 
     OldValueReplyWriter(RespReplyEncoder reply) {
@@ -45,7 +45,7 @@ final class OldValueReplyWriter implements ValueSink {
 
     /** Completes the reply with the value, or null if there was none. */
     void finish() {
-        LargeValue value = large;
+        LargeValueHandle value = large;
         large = null;
         shard = null;
         if (value != null) {
@@ -57,7 +57,7 @@ final class OldValueReplyWriter implements ValueSink {
 
     /** Releases the value if the reply is an error. */
     void drop() {
-        LargeValue value = large;
+        LargeValueHandle value = large;
         large = null;
         shard = null;
         if (value != null) {

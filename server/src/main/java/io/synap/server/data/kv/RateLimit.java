@@ -19,7 +19,8 @@ public record RateLimit(long limit, long intervalNanos) {
      * @param retryAfterNanos the time until so much can be taken; 0 if it was, -1 if it is more than the limit
      * @param resetAfterNanos the time until the limiter is full again
      */
-    public record Taken(boolean allowed, long limit, long remaining, long retryAfterNanos, long resetAfterNanos) {}
+    public record AcquireResult(
+            boolean allowed, long limit, long remaining, long retryAfterNanos, long resetAfterNanos) {}
 
     /**
      * @param rate how much can be taken in each period
@@ -59,9 +60,9 @@ public record RateLimit(long limit, long intervalNanos) {
     }
 
     /** @param resetNanos the time until the limiter is full, after the attempt */
-    Taken taken(boolean allowed, long quantity, long resetNanos) {
+    AcquireResult taken(boolean allowed, long quantity, long resetNanos) {
         long free = capacityNanos() - resetNanos;
         long retryNanos = allowed ? 0 : quantity > limit ? -1 : costNanos(quantity) - free;
-        return new Taken(allowed, limit, free / intervalNanos, retryNanos, resetNanos);
+        return new AcquireResult(allowed, limit, free / intervalNanos, retryNanos, resetNanos);
     }
 }

@@ -25,7 +25,7 @@ final class RateLimitHandlers {
         long rate = payload.integer(KvFields.RATE);
         RateLimit limit = RateLimit.of(
                 payload.integer(KvFields.BURST, rate), rate, payload.integer(KvFields.PERIOD_MS, PERIOD_MILLIS));
-        RateLimit.Taken taken = store.take(limit, payload.integer(KvFields.QUANTITY, 1));
+        RateLimit.AcquireResult taken = store.take(limit, payload.integer(KvFields.QUANTITY, 1));
         call.out()
                 .beginObject()
                 .name("allowed")

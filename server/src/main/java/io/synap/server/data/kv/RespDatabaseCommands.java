@@ -1,16 +1,16 @@
 package io.synap.server.data.kv;
 
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.server.core.node.DatabaseService;
+import io.synap.server.core.node.RedisDatabaseService;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 
 /** Commands on whole databases. Confined to one event loop. */
 final class RespDatabaseCommands {
-    private final DatabaseService databases;
+    private final RedisDatabaseService databases;
 
-    RespDatabaseCommands(DatabaseService databases) {
+    RespDatabaseCommands(RedisDatabaseService databases) {
         this.databases = databases;
     }
 

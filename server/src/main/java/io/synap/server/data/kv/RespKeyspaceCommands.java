@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import io.synap.engine.kv.EntryVisitor;
+import io.synap.engine.kv.KeyScanVisitor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.resp.Glob;
@@ -80,7 +80,7 @@ final class RespKeyspaceCommands {
     }
 
     /** Writes the visited keys that match. */
-    static final class KeyCollector implements EntryVisitor {
+    static final class KeyCollector implements KeyScanVisitor {
         private final RespReplyEncoder into;
         private final ResourceAccessFilter allowed;
         private final @Nullable Glob match;

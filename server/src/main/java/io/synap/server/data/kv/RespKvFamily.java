@@ -1,6 +1,6 @@
 package io.synap.server.data.kv;
 
-import io.synap.server.core.node.DatabaseService;
+import io.synap.server.core.node.RedisDatabaseService;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespEventLoop;
@@ -16,10 +16,10 @@ public final class RespKvFamily {
         KvService kv = new KvService(loop.access());
         RespReplyEncoder reply = loop.call().reply();
         new RespStringCommands(reply, kv).register(table);
-        new RespStringSetCommands(reply, kv).register(table);
+        new RespStringWriteCommands(reply, kv).register(table);
         new RespRateLimitCommands(kv).register(table);
         new RespKeyCommands(kv, streams).register(table);
-        new RespDatabaseCommands(new DatabaseService(loop.node(), loop.access())).register(table);
+        new RespDatabaseCommands(new RedisDatabaseService(loop.node(), loop.access())).register(table);
         new RespKeyspaceCommands(loop.node().newRandom()).register(table);
         new RespObjectCommands().register(table);
     }

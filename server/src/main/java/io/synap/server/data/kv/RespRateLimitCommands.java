@@ -29,7 +29,7 @@ final class RespRateLimitCommands {
         // The first one does not count as a part of the burst.
         long limit = Math.min(call.integer(2), Long.MAX_VALUE - 1) + 1;
         RateLimit rate = RateLimit.of(limit, call.integer(3), periodSeconds * MILLIS_PER_SECOND);
-        RateLimit.Taken taken = kv.take(call.nameAt(1), rate, quantity);
+        RateLimit.AcquireResult taken = kv.take(call.nameAt(1), rate, quantity);
         RespReplyEncoder reply = call.reply();
         reply.array(5);
         reply.integer(taken.allowed() ? 0 : 1);

@@ -8,7 +8,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +40,7 @@ final class SingleKeyRestHandlers {
     /** Sets the value and returns the old one, or null. */
     private void getSet(CommandCall call) {
         store.key(call);
-        ValueJson.read(call.payload(), store.value);
+        ValueJsonCodec.read(call.payload(), store.value);
         OperationOutcome outcome = store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject();
@@ -48,7 +48,7 @@ final class SingleKeyRestHandlers {
         if (old == null) {
             out.name("value").nullValue();
         } else {
-            ValueJson.field(out, "value", old.address(), old.length());
+            ValueJsonCodec.field(out, "value", old.address(), old.length());
         }
         out.name("version").number(outcome.version()).endObject();
     }
@@ -71,7 +71,7 @@ final class SingleKeyRestHandlers {
             throw KvReplyWriter.notFound();
         }
         ResultEncoder out = call.out().beginObject();
-        ValueJson.field(out, "value", value.address(), value.length());
+        ValueJsonCodec.field(out, "value", value.address(), value.length());
         out.endObject();
     }
 

@@ -1,6 +1,6 @@
 package io.synap.server.data.presence;
 
-import static io.synap.protocol.command.CommandFlag.LOADING;
+import static io.synap.protocol.command.CommandRoute.get;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -9,12 +9,12 @@ import static io.synap.protocol.command.Field.integer;
 import static io.synap.protocol.command.Field.string;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
-import static io.synap.protocol.command.Route.get;
+import static io.synap.protocol.command.RedisCommandFlag.LOADING;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
@@ -32,21 +32,25 @@ public final class PresenceDescriptors {
             optional(INFO),
             integer("connections", "The number of its connections."),
             integer("since", "When it joined."));
-    private static final FieldSchema PRESENCE_PAGE = type("PresencePage", CommonFields.PAGE, ROOM);
+    private static final FieldSchema PRESENCE_PAGE = type("PresencePage", CommonCommandFields.PAGE, ROOM);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PRESENCE);
 
     static final CommandSpec PRESENCE_LIST = ofRoom("list", "Lists the members who are present in a room.")
-            .takes(CommonFields.PAGING)
+            .takes(CommonCommandFields.PAGING)
             .answers(
                     array("data", PRESENT_MEMBER, "The members."),
                     field("metadata", PRESENCE_PAGE, "The position of this page."))
             .at(get("/api/v1/presence/{room}"));
     static final CommandSpec PRESENCE_JOIN = ofRoom("join", "Joins a room until the subscription ends.")
-            .takes(optional(MEMBER, INFO, WATCH, CommonFields.SUBSCRIPTION, CommonFields.CREDIT))
-            .answers(CommonFields.SUBSCRIPTION, ROOM, optional(MEMBER, integer("members", "The number of members.")));
-    static final CommandSpec PRESENCE_LEAVE =
-            ofRoom("leave", "Leaves a room.").takes(CommonFields.SUBSCRIPTION).answers(CommonFields.SUCCESS);
+            .takes(optional(MEMBER, INFO, WATCH, CommonCommandFields.SUBSCRIPTION, CommonCommandFields.CREDIT))
+            .answers(
+                    CommonCommandFields.SUBSCRIPTION,
+                    ROOM,
+                    optional(MEMBER, integer("members", "The number of members.")));
+    static final CommandSpec PRESENCE_LEAVE = ofRoom("leave", "Leaves a room.")
+            .takes(CommonCommandFields.SUBSCRIPTION)
+            .answers(CommonCommandFields.SUCCESS);
 
     private PresenceDescriptors() {}
 

@@ -1,7 +1,7 @@
 package io.synap.server.data.presence;
 
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.util.ArrayDeque;
@@ -40,7 +40,7 @@ final class PresenceFanOut {
     PresenceFanOut(PresenceService presence, Bytes name, Executor loop) {
         this.presence = presence;
         this.name = name;
-        this.shown = NameFormatter.of(name);
+        this.shown = BinaryNameEscaper.of(name);
         this.loop = loop;
         this.watching = presence.watch(name, this::changed);
     }

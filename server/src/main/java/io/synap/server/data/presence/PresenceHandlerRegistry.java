@@ -1,9 +1,9 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
@@ -45,7 +45,7 @@ public final class PresenceHandlerRegistry {
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);
-        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull(CommonFields.CURSOR), limit);
+        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull(CommonCommandFields.CURSOR), limit);
         @Nullable String cursor = page.size() < limit ? null : page.getLast().id();
         ResultEncoder out = ListPagination.begin(call);
         page.forEach(each -> PresenceJsonWriter.write(out, each));
@@ -53,7 +53,7 @@ public final class PresenceHandlerRegistry {
                 .name("cursor")
                 .any(cursor)
                 .name("room")
-                .text(NameFormatter.of(name));
+                .text(BinaryNameEscaper.of(name));
         out.name("total").number(feeds.presence().count(name)).endObject().endObject();
     }
 }

@@ -1,11 +1,11 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.node.ShardAccessor;
@@ -29,7 +29,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
     }
 
     @Override
-    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         call.name(0, room, PresenceDescriptors.ROOM.name());
         NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
         int shard = HashSlots.shardOf(room.address(), room.length());
@@ -41,7 +41,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
         return new Joined(name, membership.member(), presence, shard, sink);
     }
 
-    private final class Joined implements LiveSubscription {
+    private final class Joined implements SubscriptionHandle {
         private final Bytes name;
         private final String member;
         private final PresenceSubscription presence;
@@ -70,7 +70,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
         @Override
         public void describe(ResultEncoder out) {
-            out.name("room").text(NameFormatter.of(name));
+            out.name("room").text(BinaryNameEscaper.of(name));
             out.name("member").text(member);
             out.name("members").number(feeds.presence().count(name));
         }

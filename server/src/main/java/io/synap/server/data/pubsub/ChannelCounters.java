@@ -3,16 +3,16 @@ package io.synap.server.data.pubsub;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.CounterArray;
 import io.synap.server.core.metrics.Histogram;
-import io.synap.server.core.metrics.LabelSlotCache;
+import io.synap.server.core.metrics.MetricLabelCache;
 
 /** The messages that one event loop has published, by channel. Written by that loop only; any thread can read it. */
 final class ChannelCounters {
-    private final LabelSlotCache slots;
+    private final MetricLabelCache slots;
     private final CounterArray cells;
     private final Histogram broadcasts = Histogram.ofRequests();
 
     ChannelCounters(BoundedLabelValues names) {
-        this.slots = new LabelSlotCache(names);
+        this.slots = new MetricLabelCache(names);
         this.cells = new CounterArray(names.slotCount());
     }
 

@@ -4,7 +4,7 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.Map;
 
 /** A message of a channel. */
@@ -47,18 +47,18 @@ final class ChannelMessageEvent extends SubscriptionEvent {
             out.name("payload").text(scratch.address(), scratch.length());
         } else if (Utf8.isValid(scratch.address(), scratch.length())) {
             out.name("payload");
-            ValueJson.natural(out, scratch.address(), scratch.length());
+            ValueJsonCodec.natural(out, scratch.address(), scratch.length());
         } else if (compat) {
             out.name("payload").beginArray().octets(scratch.address(), scratch.length());
             out.endArray();
         } else {
-            ValueJson.namedBytes(out, "payload").base64(message.payload());
+            ValueJsonCodec.namedBytes(out, "payload").base64(message.payload());
         }
     }
 
     /** Writes a channel's name, or {@code name_base64} if it is not text. */
     static void channel(ResultEncoder out, String name, byte[] channel, NativeByteString scratch) {
         scratch.set(channel);
-        ValueJson.named(out, name, scratch.address(), scratch.length());
+        ValueJsonCodec.named(out, name, scratch.address(), scratch.length());
     }
 }

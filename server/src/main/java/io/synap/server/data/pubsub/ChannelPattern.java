@@ -2,7 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.resp.Glob;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -119,7 +119,7 @@ public final class ChannelPattern {
 
     /** The pattern for logs and lists. */
     public String text() {
-        return NameFormatter.of(bytes());
+        return BinaryNameEscaper.of(bytes());
     }
 
     /** The bytes, each as a character. */

@@ -4,7 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
@@ -21,7 +21,7 @@ import java.util.Map;
  * <p>Messages go to the client directly while it reads them; otherwise they wait here. Above a limit the subscription ends,
  * or the oldest messages are dropped and replaced by an event with their number.
  */
-final class ChannelSubscription implements LiveSubscription, PubSubSubscriber {
+final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber {
     /**
      * The arguments of the subscription.
      *

@@ -1,11 +1,11 @@
 package io.synap.server.data.pubsub;
 
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriberSession;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.value.JsonObjectReader;
@@ -60,7 +60,7 @@ final class ChannelSubscriptionSource {
         return limits;
     }
 
-    LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         return open(call, sink, null);
     }
 
@@ -87,7 +87,7 @@ final class ChannelSubscriptionSource {
         out.name("subscription_count").number(count).endObject();
     }
 
-    private LiveSubscription open(CommandCall call, SubscriptionSink sink, @Nullable SubscriberSession session) {
+    private SubscriptionHandle open(CommandCall call, SubscriptionSink sink, @Nullable SubscriberSession session) {
         ChannelSubscription subscription = new ChannelSubscription(this, options(call), sink, call.identity());
         subscription.subscribe();
         if (session != null) {
@@ -153,7 +153,7 @@ final class ChannelSubscriptionSource {
             return;
         }
         SubscriberSession session = call.live();
-        if (call.payload().has(CommonFields.SUBSCRIPTION)) {
+        if (call.payload().has(CommonCommandFields.SUBSCRIPTION)) {
             UnsubscribeHandlers.close(call);
             return;
         }

@@ -17,7 +17,7 @@ final class PatternSubscribers {
     /** The order of creation. */
     private final long number;
 
-    private volatile @Nullable EventLoopSubscriptions[] loops = {};
+    private volatile @Nullable LoopPatternSubscriptions[] loops = {};
 
     /** Null until there is a group; guarded by this. */
     private @Nullable Map<String, PubSubQueueGroup> groupsByName;
@@ -66,23 +66,23 @@ final class PatternSubscribers {
 
     /** By the loop's index; null for a loop without subscriptions. */
     @Nullable
-    EventLoopSubscriptions[] loops() {
+    LoopPatternSubscriptions[] loops() {
         return loops;
     }
 
     @Nullable
-    EventLoopSubscriptions of(PubSubDispatcher loop) {
-        @Nullable EventLoopSubscriptions[] all = loops;
+    LoopPatternSubscriptions of(PubSubDispatcher loop) {
+        @Nullable LoopPatternSubscriptions[] all = loops;
         return loop.index() < all.length ? all[loop.index()] : null;
     }
 
-    private EventLoopSubscriptions makeFor(PubSubDispatcher loop) {
-        EventLoopSubscriptions known = of(loop);
+    private LoopPatternSubscriptions makeFor(PubSubDispatcher loop) {
+        LoopPatternSubscriptions known = of(loop);
         if (known != null) {
             return known;
         }
-        EventLoopSubscriptions made = new EventLoopSubscriptions(loop);
-        @Nullable EventLoopSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
+        LoopPatternSubscriptions made = new LoopPatternSubscriptions(loop);
+        @Nullable LoopPatternSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
         more[loop.index()] = made;
         loops = more;
         return made;

@@ -1,9 +1,7 @@
 package io.synap.server.data.pubsub;
 
-import static io.synap.protocol.command.CommandFlag.LOADING;
-import static io.synap.protocol.command.CommandFlag.STALE;
-import static io.synap.protocol.command.CommonFields.ENCODING;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommonCommandFields.ENCODING;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.integer;
@@ -13,19 +11,21 @@ import static io.synap.protocol.command.FieldSchema.ofValue;
 import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.RedisCommandFlag.LOADING;
+import static io.synap.protocol.command.RedisCommandFlag.STALE;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
-import io.synap.protocol.command.Route;
 import java.util.Locale;
 
 /** The commands and fields of channels. Immutable. */
@@ -69,7 +69,7 @@ public final class PubSubDescriptors {
             integer("subscriptions", "The number of subscriptions."));
 
     // These routes have handlers of their own.
-    static final Route CHANNELS_ROUTE = Route.get("/api/v1/channels")
+    static final CommandRoute CHANNELS_ROUTE = CommandRoute.get("/api/v1/channels")
             .about("List channels that have subscriptions by name, with their number.")
             .answers(pageOf(CHANNEL_INFO, "The channels."));
 
@@ -83,24 +83,24 @@ public final class PubSubDescriptors {
                     optional(TOPIC),
                     integer("subscribers_matched", "The number of subscriptions that receive it."))
             .of(ResourceKind.CHANNEL, TOPIC)
-            .redis("PUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, CommandFlag.FAST)
+            .redis("PUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
             .pathVariables(CHANNEL)
-            .at(Route.post("/api/v1/channels/{channel}/messages")
+            .at(CommandRoute.post("/api/v1/channels/{channel}/messages")
                     .about("Publish a message to the present subscribers of a channel.")
                     .reads(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
-            .at(Route.post("/pubsub/{topic}/publish").compatible());
+            .at(CommandRoute.post("/pubsub/{topic}/publish").compatible());
     static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
-            .redis("SUBSCRIBE", -2, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE)
+            .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
-            .at(Route.post("/pubsub/subscribe")
+            .at(CommandRoute.post("/pubsub/subscribe")
                     .compatible()
                     .about("Register a subscriber, which receives nothing without a connection.")
                     .reads(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.other(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
-            .redis("UNSUBSCRIBE", -1, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE)
+            .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
-            .at(Route.post("/pubsub/unsubscribe")
+            .at(CommandRoute.post("/pubsub/unsubscribe")
                     .compatible()
                     .about("End a registered subscriber's topics, or all of them.")
                     .reads(optional(SUBSCRIBER_ID, TOPICS)));
@@ -108,7 +108,7 @@ public final class PubSubDescriptors {
     static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
     static final CommandSpec SPUBLISH = ALL.other(
                     Permission.WRITE, "pubsub.spublish", "Publishes a message to a shard channel.")
-            .redisOnly("SPUBLISH", 3, KeySpec.NONE, CommandFlag.PUBSUB, LOADING, STALE, CommandFlag.FAST);
+            .redisOnly("SPUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST);
     static final CommandSpec SSUBSCRIBE = subscription("SSUBSCRIBE", -2, "Subscribes to shard channels.");
     static final CommandSpec SUNSUBSCRIBE = subscription("SUNSUBSCRIBE", -1, "Ends subscriptions to shard channels.");
     static final CommandSpec PUBSUB = ALL.other(
@@ -116,19 +116,19 @@ public final class PubSubDescriptors {
             .redisOnly("PUBSUB", -2, KeySpec.NONE);
     static final CommandSpec TOPICS_COMMAND = ALL.other(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
-            .takes(optional(MATCH, CommonFields.LIMIT))
-            .answers(TOPICS, CommonFields.COUNT)
+            .takes(optional(MATCH, CommonCommandFields.LIMIT))
+            .answers(TOPICS, CommonCommandFields.COUNT)
             .at(CHANNELS_ROUTE)
-            .at(Route.get("/pubsub/topics").compatible());
+            .at(CommandRoute.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.other(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
             .answers(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
             .of(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
-            .at(Route.get("/api/v1/channels/{channel}")
+            .at(CommandRoute.get("/api/v1/channels/{channel}")
                     .about("Return the number of subscriptions to a channel by its name.")
                     .query(FieldSchema.NONE))
-            .at(Route.get("/pubsub/{topic}/info").compatible());
+            .at(CommandRoute.get("/pubsub/{topic}/info").compatible());
     static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns figures about all channels.")
             .answers(
                     integer("total_topics", "The number of channels with subscriptions by name."),
@@ -138,12 +138,13 @@ public final class PubSubDescriptors {
                     integer("messages_delivered", "The number since the start."),
                     integer("slow_consumers", "How often a subscriber has read too slowly."))
             .with(CommandTrait.ON_ALL_NAMES)
-            .at(Route.get("/pubsub/stats").compatible());
+            .at(CommandRoute.get("/pubsub/stats").compatible());
 
     private PubSubDescriptors() {}
 
     private static CommandSpec subscription(String name, int arity, String summary) {
         return ALL.other(Permission.READ, "pubsub." + name.toLowerCase(Locale.ROOT), summary)
-                .redisOnly(name, arity, KeySpec.NONE, CommandFlag.PUBSUB, CommandFlag.NOSCRIPT, LOADING, STALE);
+                .redisOnly(
+                        name, arity, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE);
     }
 }

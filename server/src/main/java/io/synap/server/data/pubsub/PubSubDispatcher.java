@@ -42,13 +42,13 @@ public final class PubSubDispatcher {
     private final int index;
     private final SubscriptionIndex subscriptionIndex;
     private final ChannelCounters meter;
-    private final IdentityHashMap<PubSubSubscriber, EventLoopSubscriber> members = new IdentityHashMap<>();
-    private final @Nullable ChannelRoute[] routes = new @Nullable ChannelRoute[ROUTES];
+    private final IdentityHashMap<PubSubSubscriber, PubSubSubscriberState> members = new IdentityHashMap<>();
+    private final @Nullable CachedChannelSubscribers[] routes = new @Nullable CachedChannelSubscribers[ROUTES];
     /** The counter of each route. */
     private final int[] topics = new int[ROUTES];
 
-    private List<EventLoopSubscriber> unflushed = new ArrayList<>();
-    private List<EventLoopSubscriber> spare = new ArrayList<>();
+    private List<PubSubSubscriberState> unflushed = new ArrayList<>();
+    private List<PubSubSubscriberState> spare = new ArrayList<>();
     private final List<PubSubSubscription> removals = new ArrayList<>();
     /** Loops that received messages from here and may sleep. */
     private final Set<PubSubDispatcher> toWake = new HashSet<>();
@@ -66,7 +66,7 @@ public final class PubSubDispatcher {
     private final AtomicLong deliveries = new AtomicLong();
 
     /** Messages from other threads, and their size. */
-    private final ConcurrentLinkedQueue<RoutedMessage> backlog = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<RoutedPubSubMessage> backlog = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong backlogBytes = new AtomicLong();
     private final AtomicBoolean woken = new AtomicBoolean();
@@ -116,12 +116,12 @@ public final class PubSubDispatcher {
 
     // Subscriptions
 
-    EventLoopSubscriber member(PubSubSubscriber subscriber) {
-        return members.computeIfAbsent(subscriber, each -> new EventLoopSubscriber(each, this));
+    PubSubSubscriberState member(PubSubSubscriber subscriber) {
+        return members.computeIfAbsent(subscriber, each -> new PubSubSubscriberState(each, this));
     }
 
     /** Removes a subscriber that has no subscription. */
-    void forgetIfIdle(EventLoopSubscriber member) {
+    void forgetIfIdle(PubSubSubscriberState member) {
         if (member.isIdle()) {
             members.remove(member.subscriber());
         }
@@ -139,7 +139,7 @@ public final class PubSubDispatcher {
     }
 
     private void removeNow(PubSubSubscription subscription) {
-        EventLoopSubscriptions here = subscription.subscribers().of(this);
+        LoopPatternSubscriptions here = subscription.subscribers().of(this);
         if (here != null && subscription.queueGroup() == null) {
             here.remove(subscription);
         }
@@ -163,7 +163,7 @@ public final class PubSubDispatcher {
         hub.checkChannel(channelLength);
         hub.checkPayload(payloadLength);
         int place = find(channel, channelLength, sharded);
-        ChannelRoute route = routeAt(place);
+        CachedChannelSubscribers route = routeAt(place);
         if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             published(place);
             return 0;
@@ -178,15 +178,15 @@ public final class PubSubDispatcher {
         meter.published(topics[place]);
     }
 
-    private ChannelRoute routeAt(int place) {
-        ChannelRoute route = routes[place];
+    private CachedChannelSubscribers routeAt(int place) {
+        CachedChannelSubscribers route = routes[place];
         if (route == null) {
             throw new IllegalStateException("no route at " + place);
         }
         return route;
     }
 
-    private ChannelRoute route(byte[] channel, boolean sharded) {
+    private CachedChannelSubscribers route(byte[] channel, boolean sharded) {
         return routeAt(find(channel, sharded));
     }
 
@@ -194,7 +194,7 @@ public final class PubSubDispatcher {
     private int find(byte[] channel, boolean sharded) {
         int hash = ChannelHash.of(channel);
         int place = hash >>> 22;
-        ChannelRoute kept = routes[place];
+        CachedChannelSubscribers kept = routes[place];
         if (kept == null || !kept.isFor(channel, hash, sharded) || !subscriptionIndex.isCurrent(kept)) {
             cacheRoute(place, subscriptionIndex.find(channel, hash, sharded));
         }
@@ -204,25 +204,25 @@ public final class PubSubDispatcher {
     private int find(long channel, int length, boolean sharded) {
         int hash = ChannelHash.of(channel, length);
         int place = hash >>> 22;
-        ChannelRoute kept = routes[place];
+        CachedChannelSubscribers kept = routes[place];
         if (kept == null || !kept.isFor(channel, length, hash, sharded) || !subscriptionIndex.isCurrent(kept)) {
             cacheRoute(place, subscriptionIndex.find(RawMemory.toArray(channel, length), hash, sharded));
         }
         return place;
     }
 
-    private void cacheRoute(int place, ChannelRoute route) {
+    private void cacheRoute(int place, CachedChannelSubscribers route) {
         routes[place] = route;
         topics[place] = meter.counterIndex(route.channel(), route.hasSubscribers());
     }
 
     private int publish(PubSubMessage message, int place) {
         published(place);
-        ChannelRoute route = routeAt(place);
+        CachedChannelSubscribers route = routeAt(place);
         if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             return 0;
         }
-        return send(RoutedMessage.of(message, route));
+        return send(RoutedPubSubMessage.of(message, route));
     }
 
     /** A message whose receivers are known, and that is sent later. */
@@ -234,14 +234,14 @@ public final class PubSubDispatcher {
         hub.checkPayload(payloadLength);
         int place = find(channel, channelLength, sharded);
         published(place);
-        ChannelRoute route = routeAt(place);
+        CachedChannelSubscribers route = routeAt(place);
         PubSubMessage message =
                 hub.message(route.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
-        RoutedMessage delivery = RoutedMessage.of(message, route);
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, route);
         return new Prepared(delivery.receivers(), () -> send(delivery));
     }
 
-    private int send(RoutedMessage delivery) {
+    private int send(RoutedPubSubMessage delivery) {
         hub.forward(delivery);
         for (PubSubDispatcher each : hub.loops()) {
             if (!delivery.isFor(each)) {
@@ -263,10 +263,10 @@ public final class PubSubDispatcher {
         return delivery.receivers();
     }
 
-    private void deliverBehindBacklog(RoutedMessage own) {
+    private void deliverBehindBacklog(RoutedPubSubMessage own) {
         backlogBytes.addAndGet(own.message().size());
         backlog.add(own);
-        RoutedMessage next;
+        RoutedPubSubMessage next;
         do {
             next = take();
             if (next != null) {
@@ -278,9 +278,9 @@ public final class PubSubDispatcher {
         } while (next != null && next.message().id() != own.message().id());
     }
 
-    private void deliver(RoutedMessage delivery) {
+    private void deliver(RoutedPubSubMessage delivery) {
         for (PatternSubscribers subscribers : delivery.route().patterns()) {
-            EventLoopSubscriptions here = subscribers.of(this);
+            LoopPatternSubscriptions here = subscribers.of(this);
             if (here != null && !here.isEmpty()) {
                 deliver(delivery.message(), here);
             }
@@ -292,7 +292,7 @@ public final class PubSubDispatcher {
         }
     }
 
-    private void deliver(PubSubMessage message, EventLoopSubscriptions here) {
+    private void deliver(PubSubMessage message, LoopPatternSubscriptions here) {
         delivering++;
         int taken = here.deliver(message);
         delivered(message, taken);
@@ -317,7 +317,7 @@ public final class PubSubDispatcher {
     }
 
     /** A subscriber has received a message and must be flushed. */
-    void unflushed(EventLoopSubscriber member) {
+    void unflushed(PubSubSubscriberState member) {
         if (unflushed.isEmpty()) {
             gatheredSinceNanos = System.nanoTime();
         }
@@ -348,9 +348,9 @@ public final class PubSubDispatcher {
             return;
         }
         long sinceNanos = gatheredSinceNanos;
-        List<EventLoopSubscriber> toFlush = unflushed;
+        List<PubSubSubscriberState> toFlush = unflushed;
         unflushed = spare;
-        toFlush.forEach(EventLoopSubscriber::flush);
+        toFlush.forEach(PubSubSubscriberState::flush);
         meter.written(System.nanoTime() - sinceNanos);
         toFlush.clear();
         spare = toFlush;
@@ -362,7 +362,7 @@ public final class PubSubDispatcher {
      * Adds a message to the queue; {@link #wake} must follow. If the queue is full, the message is dropped and its
      * receivers learn of the gap. Thread-safe.
      */
-    void offer(RoutedMessage delivery) {
+    void offer(RoutedPubSubMessage delivery) {
         long size = delivery.message().size();
         if (backlogBytes.addAndGet(size) <= BACKLOG_BYTES_MAX) {
             backlog.add(delivery);
@@ -385,9 +385,9 @@ public final class PubSubDispatcher {
         }
     }
 
-    private @Nullable RoutedMessage take() {
+    private @Nullable RoutedPubSubMessage take() {
         reportGaps();
-        RoutedMessage next = backlog.poll();
+        RoutedPubSubMessage next = backlog.poll();
         if (next != null) {
             backlogBytes.addAndGet(-next.message().size());
         }
@@ -398,7 +398,7 @@ public final class PubSubDispatcher {
     private void receive() {
         woken.set(false);
         while (gatheredBytes <= GATHERED_BYTES_MAX) {
-            RoutedMessage next = take();
+            RoutedPubSubMessage next = take();
             if (next == null) {
                 return;
             }
@@ -414,7 +414,7 @@ public final class PubSubDispatcher {
         if (gaps.isEmpty() && !gapForAll) {
             return;
         }
-        Set<EventLoopSubscriber> affected = new HashSet<>();
+        Set<PubSubSubscriberState> affected = new HashSet<>();
         if (gapForAll) {
             gapForAll = false;
             affected.addAll(members.values());
@@ -423,7 +423,7 @@ public final class PubSubDispatcher {
             gaps.remove(target);
             switch (target) {
                 case PatternSubscribers subscribers -> {
-                    EventLoopSubscriptions here = subscribers.of(this);
+                    LoopPatternSubscriptions here = subscribers.of(this);
                     if (here != null) {
                         here.addMembers(affected);
                     }
@@ -432,6 +432,6 @@ public final class PubSubDispatcher {
                 default -> throw new IllegalStateException("cannot miss for " + target);
             }
         }
-        affected.forEach(EventLoopSubscriber::missed);
+        affected.forEach(PubSubSubscriberState::missed);
     }
 }

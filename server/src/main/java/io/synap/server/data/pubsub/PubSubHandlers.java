@@ -1,7 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
@@ -11,7 +11,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,7 +78,7 @@ final class PubSubHandlers {
     private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
         String encoded = fields.textOrNull(PubSubDescriptors.PAYLOAD_BASE64);
         if (encoded == null) {
-            ValueJson.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, text);
+            ValueJsonCodec.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, text);
             return text.toArray();
         }
         if (value != null) {
@@ -136,7 +136,7 @@ final class PubSubHandlers {
         List<byte[]> names = names(call);
         ResultEncoder out = call.out().beginObject().name("topics").beginArray();
         for (byte[] name : first(names, limit)) {
-            out.text(NameFormatter.of(name));
+            out.text(BinaryNameEscaper.of(name));
         }
         out.endArray().name("count").number(names.size()).endObject();
     }

@@ -5,8 +5,8 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.MetricSource;
 import java.time.Clock;
@@ -140,9 +140,9 @@ public final class PubSubService {
         if (!who.loop().inEventLoop()) {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
-        HeapLimit.check();
+        RetainedHeapLimit.check();
         PubSubDispatcher loop = loop(who.loop());
-        EventLoopSubscriber member = loop.member(who);
+        PubSubSubscriberState member = loop.member(who);
         PubSubSubscription made = subscriptionIndex.add(
                 pattern,
                 subscribers -> new PubSubSubscription(
@@ -208,23 +208,23 @@ public final class PubSubService {
 
     private int publishFromOutside(PubSubMessage message) {
         byte[] channel = message.channel();
-        ChannelRoute route = route(channel, false);
+        CachedChannelSubscribers route = route(channel, false);
         synchronized (outside) {
             outside.published(outside.counterIndex(channel, route.hasSubscribers()));
         }
         outsidePublished.increment();
-        RoutedMessage delivery = RoutedMessage.of(message, route);
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, route);
         forward(delivery);
         deliver(delivery);
         return delivery.receivers();
     }
 
-    ChannelRoute route(byte[] channel, boolean sharded) {
+    CachedChannelSubscribers route(byte[] channel, boolean sharded) {
         return subscriptionIndex.find(channel, ChannelHash.of(channel), sharded);
     }
 
     /** Hands a message to the event loops of its receivers. */
-    void deliver(RoutedMessage delivery) {
+    void deliver(RoutedPubSubMessage delivery) {
         for (PubSubDispatcher each : loops) {
             if (delivery.isFor(each)) {
                 each.offer(delivery);
@@ -248,7 +248,7 @@ public final class PubSubService {
     }
 
     /** Sends a client's message to the other shard groups. Notifications stay in their group. */
-    void forward(RoutedMessage delivery) {
+    void forward(RoutedPubSubMessage delivery) {
         PubSubShardGroupBridge others = bridge;
         if (others != null && others.hasOthers() && !delivery.message().isOfServer()) {
             others.forward(delivery);

@@ -1,8 +1,8 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
 import io.synap.server.cluster.sharding.GroupRpcClient;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -54,9 +54,9 @@ public final class PubSubShardGroupBridge {
     }
 
     /** Sends a message that was published here. It does not wait. */
-    void forward(RoutedMessage delivery) {
-        ForwardedMessage message =
-                new ForwardedMessage(delivery.message(), delivery.route().isSharded());
+    void forward(RoutedPubSubMessage delivery) {
+        ForwardedPubSubMessage message =
+                new ForwardedPubSubMessage(delivery.message(), delivery.route().isSharded());
         for (PubSubSubscription each : delivery.chosen()) {
             var _ = message.claim(Objects.requireNonNull(each.queueGroup()).key());
         }
@@ -83,12 +83,12 @@ public final class PubSubShardGroupBridge {
         boolean decided = in.readBoolean();
         Map<String, BitSet> granted = readPlaces(in);
         Map<String, BitSet> wanted = new HashMap<>();
-        List<RoutedMessage> deliveries = new ArrayList<>();
+        List<RoutedPubSubMessage> deliveries = new ArrayList<>();
         for (int next = 0, count = in.readInt(); next < count; next++) {
             int place = next;
-            ForwardedMessage each = ForwardedMessage.read(in, hub.nextId());
-            ChannelRoute route = hub.route(each.message().channel(), each.isSharded());
-            deliveries.add(RoutedMessage.of(each.message(), route, queueGroup -> {
+            ForwardedPubSubMessage each = ForwardedPubSubMessage.read(in, hub.nextId());
+            CachedChannelSubscribers route = hub.route(each.message().channel(), each.isSharded());
+            deliveries.add(RoutedPubSubMessage.of(each.message(), route, queueGroup -> {
                 if (!decided) {
                     wanted.computeIfAbsent(queueGroup.key(), _ -> new BitSet()).set(place);
                 }

@@ -33,7 +33,7 @@ final class PubSubShardGroupOutbox {
     private final PubSubService hub;
     private final GroupRpcClient rpcClient;
     private final int group;
-    private final BlockingQueue<ForwardedMessage> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
+    private final BlockingQueue<ForwardedPubSubMessage> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
     private final AtomicLong bytes = new AtomicLong();
 
     /** With the number of a batch, it lets the receiver ignore one that is repeated or late. */
@@ -49,7 +49,7 @@ final class PubSubShardGroupOutbox {
         this.group = group;
     }
 
-    void offer(ForwardedMessage message) {
+    void offer(ForwardedPubSubMessage message) {
         int size = message.message().size();
         long before = bytes.getAndAdd(size);
         boolean fits = before == 0 || before + size <= BYTES_MAX;
@@ -62,7 +62,7 @@ final class PubSubShardGroupOutbox {
     /** Sends until the group is removed from the cluster, or the server stops. */
     void run() throws InterruptedException {
         while (!rpcClient.isClosed() && rpcClient.node().groups().others().contains(group)) {
-            List<ForwardedMessage> batch = take();
+            List<ForwardedPubSubMessage> batch = take();
             try {
                 if (!batch.isEmpty()) {
                     send(batch, ++batches);
@@ -78,10 +78,10 @@ final class PubSubShardGroupOutbox {
         }
     }
 
-    private List<ForwardedMessage> take() throws InterruptedException {
-        List<ForwardedMessage> batch = new ArrayList<>();
+    private List<ForwardedPubSubMessage> take() throws InterruptedException {
+        List<ForwardedPubSubMessage> batch = new ArrayList<>();
         long taken = 0;
-        ForwardedMessage next = waiting.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+        ForwardedPubSubMessage next = waiting.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
         long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
         while (next != null) {
             int size = next.message().size();
@@ -97,7 +97,7 @@ final class PubSubShardGroupOutbox {
         return batch;
     }
 
-    private void send(List<ForwardedMessage> batch, long number) throws IOException, InterruptedException {
+    private void send(List<ForwardedPubSubMessage> batch, long number) throws IOException, InterruptedException {
         Map<String, BitSet> wanted = ask(batch, number, null);
         if (!wanted.isEmpty()) {
             wanted.forEach((queueGroup, places) -> {
@@ -109,7 +109,8 @@ final class PubSubShardGroupOutbox {
         }
     }
 
-    private Map<String, BitSet> ask(List<ForwardedMessage> batch, long number, @Nullable Map<String, BitSet> granted)
+    private Map<String, BitSet> ask(
+            List<ForwardedPubSubMessage> batch, long number, @Nullable Map<String, BitSet> granted)
             throws IOException, InterruptedException {
         return PubSubShardGroupBridge.readPlaces(rpcClient.callWithRetry(
                 () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES, out -> {
@@ -118,7 +119,7 @@ final class PubSubShardGroupOutbox {
                     out.writeBoolean(granted != null);
                     PubSubShardGroupBridge.writePlaces(out, granted == null ? Map.of() : granted);
                     out.writeInt(batch.size());
-                    for (ForwardedMessage each : batch) {
+                    for (ForwardedPubSubMessage each : batch) {
                         each.writeTo(out);
                     }
                 }));

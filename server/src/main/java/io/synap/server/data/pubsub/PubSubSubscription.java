@@ -4,18 +4,21 @@ import org.jspecify.annotations.Nullable;
 
 /** A subscription to a pattern. The subscriber and the pattern never change; {@link PubSubService} manages the rest. */
 public final class PubSubSubscription {
-    private final EventLoopSubscriber member;
+    private final PubSubSubscriberState member;
     private final PatternSubscribers subscribers;
     private final @Nullable PubSubQueueGroup group;
     /** The ID of the last message before the subscription. */
     private final long since;
     /** Written on the subscriber's event loop. */
     private volatile boolean closed;
-    /** The index in {@link EventLoopSubscriptions} or in its {@link PubSubQueueGroup}, which owns it. */
+    /** The index in {@link LoopPatternSubscriptions} or in its {@link PubSubQueueGroup}, which owns it. */
     private int listIndex = -1;
 
     PubSubSubscription(
-            EventLoopSubscriber member, PatternSubscribers subscribers, @Nullable PubSubQueueGroup group, long since) {
+            PubSubSubscriberState member,
+            PatternSubscribers subscribers,
+            @Nullable PubSubQueueGroup group,
+            long since) {
         this.member = member;
         this.subscribers = subscribers;
         this.group = group;
@@ -35,7 +38,7 @@ public final class PubSubSubscription {
         return group == null ? null : group.name();
     }
 
-    EventLoopSubscriber member() {
+    PubSubSubscriberState member() {
         return member;
     }
 

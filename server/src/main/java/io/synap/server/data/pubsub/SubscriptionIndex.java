@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * All subscriptions by their patterns. Thread-safe: changes take a lock for about a microsecond, searches take none.
  *
- * <p>Each event loop caches the result for a channel as a {@link ChannelRoute}. A route is valid until a pattern, or a channel
+ * <p>Each event loop caches the result for a channel as a {@link CachedChannelSubscribers}. A route is valid until a pattern, or a channel
  * with the same stripe, gets its first subscription or loses its last one.
  */
 final class SubscriptionIndex {
@@ -134,7 +134,7 @@ final class SubscriptionIndex {
      *
      * @param hash as {@link ChannelHash} computes it
      */
-    ChannelRoute find(byte[] channel, int hash, boolean sharded) {
+    CachedChannelSubscribers find(byte[] channel, int hash, boolean sharded) {
         long patternsBefore = patternChanges;
         long channelsBefore = channelChanges.get(stripe(hash));
         String text = ChannelPattern.latin1(channel);
@@ -149,10 +149,10 @@ final class SubscriptionIndex {
             found.addFirst(own);
         }
         PatternSubscribers[] patterns = found.isEmpty() ? NOBODY : found.toArray(NOBODY);
-        return new ChannelRoute(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
+        return new CachedChannelSubscribers(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
     }
 
-    boolean isCurrent(ChannelRoute route) {
+    boolean isCurrent(CachedChannelSubscribers route) {
         return route.patternChanges() == patternChanges
                 && route.channelChanges() == channelChanges.get(stripe(route.hash()));
     }

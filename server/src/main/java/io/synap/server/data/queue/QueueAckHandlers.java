@@ -5,7 +5,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
@@ -71,14 +71,14 @@ final class QueueAckHandlers {
             return;
         }
         long delay = delay(call);
-        store.commands().beginNack(store.queue, delay, delay == QueueCodec.RELEASE ? null : error(fields));
+        store.commands().beginNack(store.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
         settle(call);
     }
 
     private static long delay(CommandCall call) {
         // Clients of the hivellm/synap-compatible API expect the message behind all others.
         boolean published = call.answersAbsence() || call.dialect() == ApiDialect.SHORT;
-        long atOnce = published ? QueueCodec.BEHIND : 0;
+        long atOnce = published ? QueueOperationCodec.BEHIND : 0;
         JsonObjectReader fields = call.payload();
         boolean backoff = fields.flag(DeliveryFields.BACKOFF);
         boolean release = fields.flag(DeliveryFields.RELEASE);
@@ -87,7 +87,7 @@ final class QueueAckHandlers {
         }
         boolean inSeconds = fields.has(QueueFields.DELAY_SECS);
         if (!fields.has(QueueFields.DELAY_MS) && !inSeconds) {
-            return release ? QueueCodec.RELEASE : backoff ? QueueCodec.BACKOFF : atOnce;
+            return release ? QueueOperationCodec.RELEASE : backoff ? QueueOperationCodec.BACKOFF : atOnce;
         }
         long delay = inSeconds
                 ? QueueSettingsJsonParser.millis(fields.integer(QueueFields.DELAY_SECS))

@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -17,7 +17,7 @@ import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +95,7 @@ final class QueueAdminHandlers {
     }
 
     static void writeName(ResultEncoder out, String field, NativeRange name) {
-        ValueJson.named(out, field, name.address(), name.length());
+        ValueJsonCodec.named(out, field, name.address(), name.length());
     }
 
     static void markInternal(ResultEncoder out, NativeRange queue) {
@@ -237,14 +237,14 @@ final class QueueAdminHandlers {
     }
 
     private static @Nullable Bytes after(CommandCall call) {
-        byte[] name = QueueListCursor.read(call.arguments().textOrNull(CommonFields.CURSOR));
+        byte[] name = QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR));
         return name == null ? null : Bytes.of(name);
     }
 
     private List<byte[]> names(CommandCall call, int limit) {
         return store.commands()
                 .names(
-                        QueueListCursor.read(call.arguments().textOrNull(CommonFields.CURSOR)),
+                        QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR)),
                         limit,
                         call.allowed().filter());
     }

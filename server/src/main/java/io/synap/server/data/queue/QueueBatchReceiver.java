@@ -18,7 +18,7 @@ public final class QueueBatchReceiver {
     private static final int STEP_LOG_BYTES = 1024;
 
     private final QueueService commands;
-    private final MessageCopyBuffer messages;
+    private final QueueMessageCopyBuffer messages;
     private final long replyBytes;
     private final int stepMax;
 
@@ -30,7 +30,7 @@ public final class QueueBatchReceiver {
      */
     public QueueBatchReceiver(QueueService commands, long replyBytes, long messageBytesMax) {
         this.commands = commands;
-        this.messages = new MessageCopyBuffer(commands);
+        this.messages = new QueueMessageCopyBuffer(commands);
         this.replyBytes = replyBytes;
         this.stepMax = Math.clamp(4 * replyBytes / messageBytesMax, 1, STEP_MAX);
     }
@@ -40,7 +40,7 @@ public final class QueueBatchReceiver {
     }
 
     /** The messages that the last call received. */
-    public MessageCopyBuffer messages() {
+    public QueueMessageCopyBuffer messages() {
         return messages;
     }
 

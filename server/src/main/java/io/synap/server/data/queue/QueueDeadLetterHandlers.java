@@ -1,9 +1,9 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.QueueMessageBlock;
-import io.synap.protocol.command.CommonFields;
+import io.synap.engine.queue.QueueMessageState;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -68,10 +68,10 @@ final class QueueDeadLetterHandlers {
     private void list(CommandCall call, boolean dead) {
         store.readQueue(call);
         RequestParameters arguments = call.arguments();
-        DeadLetterFilter filter =
-                dead ? DeadLetterFilter.of(arguments, store.commands().access()) : null;
+        DeadLetterPredicate filter =
+                dead ? DeadLetterPredicate.of(arguments, store.commands().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
-        long cursor = ListPagination.position(arguments.textOrNull(CommonFields.CURSOR));
+        long cursor = ListPagination.position(arguments.textOrNull(CommonCommandFields.CURSOR));
         // Reports an absent queue before the result begins.
         store.report();
         QueueMessagePageWriter list =
@@ -83,13 +83,13 @@ final class QueueDeadLetterHandlers {
     /** Writes a message with its payload and its history. */
     private void show(CommandCall call, boolean onlyDead) {
         store.readQueue(call);
-        PayloadJsonCodec.Form form =
-                PayloadJsonCodec.Form.of(call.arguments().textOrNull(QueueFields.TYPE), PayloadJsonCodec.Form.TEXT);
+        QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
+                call.arguments().textOrNull(QueueFields.TYPE), QueuePayloadJsonCodec.Form.TEXT);
         call.name(1, name, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
-        MessageCopyBuffer found = store.receiver().messages();
+        QueueMessageCopyBuffer found = store.receiver().messages();
         found.clear();
         if (!store.commands().message(store.queue, receipt.parse(name).id(), found)
-                || (onlyDead && QueueMessageBlock.state(found.message(0)) != MessageState.DEAD)) {
+                || (onlyDead && QueueMessageBlock.state(found.message(0)) != QueueMessageState.DEAD)) {
             found.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
         }
@@ -110,7 +110,7 @@ final class QueueDeadLetterHandlers {
             settle.settleAll(call, "ids", addId);
             return;
         }
-        DeadLetterFilter filter = DeadLetterFilter.of(fields, commands.access());
+        DeadLetterPredicate filter = DeadLetterPredicate.of(fields, commands.access());
         long rate = fields.integer(DeliveryFields.RATE_PER_SECOND, 0);
         if (rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'rate_per_second' is out of range");

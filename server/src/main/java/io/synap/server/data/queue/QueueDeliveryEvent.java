@@ -9,10 +9,10 @@ import io.synap.server.core.value.ResultEncoder;
  */
 final class QueueDeliveryEvent extends SubscriptionEvent {
     /** @param published whether the client uses the hivellm/synap-compatible API */
-    record Form(PayloadJsonCodec.Form payload, boolean published) {}
+    record Form(QueuePayloadJsonCodec.Form payload, boolean published) {}
 
     private final QueueMessageJsonWriter json;
-    private final MessageCopyBuffer messages;
+    private final QueueMessageCopyBuffer messages;
     private final int queueMaxDeliveries;
     private final Form form;
     /** The message, or -1 for all of them. */
@@ -21,7 +21,7 @@ final class QueueDeliveryEvent extends SubscriptionEvent {
     private QueueDeliveryEvent(
             String type,
             QueueMessageJsonWriter json,
-            MessageCopyBuffer messages,
+            QueueMessageCopyBuffer messages,
             int queueMaxDeliveries,
             Form form,
             int index) {
@@ -34,12 +34,16 @@ final class QueueDeliveryEvent extends SubscriptionEvent {
     }
 
     static QueueDeliveryEvent one(
-            QueueMessageJsonWriter json, MessageCopyBuffer messages, int queueMaxDeliveries, Form form, int index) {
+            QueueMessageJsonWriter json,
+            QueueMessageCopyBuffer messages,
+            int queueMaxDeliveries,
+            Form form,
+            int index) {
         return new QueueDeliveryEvent("message", json, messages, queueMaxDeliveries, form, index);
     }
 
     static QueueDeliveryEvent all(
-            QueueMessageJsonWriter json, MessageCopyBuffer messages, int queueMaxDeliveries, Form form) {
+            QueueMessageJsonWriter json, QueueMessageCopyBuffer messages, int queueMaxDeliveries, Form form) {
         return new QueueDeliveryEvent("messages", json, messages, queueMaxDeliveries, form, -1);
     }
 

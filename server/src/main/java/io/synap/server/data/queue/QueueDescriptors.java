@@ -1,10 +1,9 @@
 package io.synap.server.data.queue;
 
-import static io.synap.protocol.command.CommandFlag.FAST;
-import static io.synap.protocol.command.CommonFields.DELETED;
-import static io.synap.protocol.command.CommonFields.NEXT_CURSOR;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommonCommandFields.DELETED;
+import static io.synap.protocol.command.CommonCommandFields.NEXT_CURSOR;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -14,6 +13,7 @@ import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.anyOf;
 import static io.synap.protocol.command.JsonType.arrayOf;
 import static io.synap.protocol.command.JsonType.mapOf;
+import static io.synap.protocol.command.RedisCommandFlag.FAST;
 import static io.synap.server.core.command.DeliveryFields.BACKOFF;
 import static io.synap.server.core.command.DeliveryFields.CONSUMER;
 import static io.synap.server.core.command.DeliveryFields.DELIVERY_ERROR;
@@ -45,29 +45,29 @@ import static io.synap.server.data.queue.QueueFields.SETTINGS;
 import static io.synap.server.data.queue.QueueFields.TYPE;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.DeliveryFields;
 
 /** The commands on queues. Immutable. */
 public final class QueueDescriptors {
     // These routes have handlers of their own.
-    static final Route CONSUME_ROUTE = Route.get("/queue/{queue}/consume/{consumer}")
+    static final CommandRoute CONSUME_ROUTE = CommandRoute.get("/queue/{queue}/consume/{consumer}")
             .compatible()
             .changing()
             .about("Receive one message with its payload as bytes; all fields are null if there is none.")
-            .query(optional(CommonFields.WAIT_MS), LEASE, optional(NO_ACK, TYPE))
+            .query(optional(CommonCommandFields.WAIT_MS), LEASE, optional(NO_ACK, TYPE))
             .answers(
                     MESSAGE_ID.orNull(),
                     field(
@@ -86,29 +86,29 @@ public final class QueueDescriptors {
                             QueueFields.PUBLISHED_MS.orNull(),
                             QueueFields.LEASE_DEADLINE_MS.orNull()));
 
-    static final Route CONFIGURE_ROUTE = Route.put("/api/v1/queues/{queue}")
+    static final CommandRoute CONFIGURE_ROUTE = CommandRoute.put("/api/v1/queues/{queue}")
             .about("Create a queue, or change some of its settings.")
             .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
             .answers(QueueFields.CONFIGURED_QUEUE);
 
-    static final Route UPDATE_ROUTE = Route.patch("/api/v1/queues/{queue}")
+    static final CommandRoute UPDATE_ROUTE = CommandRoute.patch("/api/v1/queues/{queue}")
             .about("Change some settings of a queue that exists.")
             .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
             .answers(QueueFields.CONFIGURED_QUEUE);
 
-    static final Route DESCRIBE_ROUTE = Route.get("/api/v1/queues/{queue}")
+    static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
             .about("Return the settings and statistics of a queue.")
             .answers(NAME, SETTINGS, field("stats", QUEUE_STATS, "The figures of the queue."), optional(INTERNAL));
 
-    static final Route PAGE_ROUTE = Route.get("/api/v1/queues")
+    static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/queues")
             .about("List queues with their statistics in pages.")
             .answers(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
 
-    static final Route PURGE_DEAD_ROUTE = Route.delete("/api/v1/queues/{queue}/dead-letters")
+    static final CommandRoute PURGE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters")
             .about("Remove all dead letters.")
             .query(FieldSchema.NONE);
 
-    static final Route REMOVE_DEAD_ROUTE = Route.delete("/api/v1/queues/{queue}/dead-letters/{id}")
+    static final CommandRoute REMOVE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/{id}")
             .status(204)
             .about("Remove a dead letter.")
             .query(FieldSchema.NONE);
@@ -124,33 +124,38 @@ public final class QueueDescriptors {
             .takes(NEW_MESSAGE)
             .answers(QueueFields.PUBLISHED_MESSAGE)
             .retried(RetrySafety.IN_SESSION)
-            .redis("QPUBLISH", -3, KeySpec.ONE, CommandFlag.DENYOOM, FAST)
-            .at(Route.post("/api/v1/queues/{queue}/messages")
+            .redis("QPUBLISH", -3, KeySpec.ONE, RedisCommandFlag.DENYOOM, FAST)
+            .at(CommandRoute.post("/api/v1/queues/{queue}/messages")
                     .status(201)
                     .about("Publish a message, or all of messages or none.")
                     .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES))
                     .answers(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
-            .at(Route.post("/queue/{queue}/publish").compatible().reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
+            .at(CommandRoute.post("/queue/{queue}/publish")
+                    .compatible()
+                    .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
     static final CommandSpec MPUBLISH = ON_QUEUE.write(
                     "queue.mpublish", "Adds several messages to a queue in one step.")
             .takes(QueueFields.MESSAGES)
             .answers(QueueFields.PUBLISHED_MESSAGES)
             .retried(RetrySafety.IN_SESSION)
-            .redis("QMPUBLISH", -5, KeySpec.ONE, CommandFlag.DENYOOM)
+            .redis("QMPUBLISH", -5, KeySpec.ONE, RedisCommandFlag.DENYOOM)
             .countedAs("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
                     "queue.receive", "Delivers messages under a lease, and can wait for them.")
-            .takes(optional(MAX, CONSUMER, CommonFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(optional(MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
-            .redis("QRECEIVE", -3, KeySpec.ONE, CommandFlag.BLOCKING)
+            .redis("QRECEIVE", -3, KeySpec.ONE, RedisCommandFlag.BLOCKING)
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(Route.post("/api/v1/queues/{queue}/receive")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/receive")
                     .about("Receive messages with a lease, and wait for them with wait_ms.")
-                    .reads(optional(CONSUMER, CONSUMER_ID, MAX), LEASE, optional(CommonFields.WAIT_MS, NO_ACK, TYPE)));
+                    .reads(
+                            optional(CONSUMER, CONSUMER_ID, MAX),
+                            LEASE,
+                            optional(CommonCommandFields.WAIT_MS, NO_ACK, TYPE)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
                     "queue.consume", "Delivers one message, in the form of the published protocol.")
-            .takes(optional(CONSUMER_ID, CommonFields.WAIT_MS, NO_ACK, TYPE), LEASE)
+            .takes(optional(CONSUMER_ID, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .answers(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
             .needs(Permission.READ)
             .redis("QCONSUME", 3, KeySpec.ONE)
@@ -160,19 +165,19 @@ public final class QueueDescriptors {
     static final CommandSpec SUBSCRIBE = ON_QUEUE.write("queue.subscribe", "Subscribes to the messages of a queue.")
             .needs(Permission.READ);
     static final CommandSpec UNSUBSCRIBE =
-            INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.").flagged(CommandFlag.LOADING);
+            INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.").flagged(RedisCommandFlag.LOADING);
     static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries: their messages are done.")
             .takes(DELIVERIES)
             .redis("QACK", -3, KeySpec.ONE, FAST)
-            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/ack")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/ack")
                     .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
                     .reads(FieldSchema.NONE)
                     .answers(SUCCESS))
-            .at(Route.post("/api/v1/queues/{queue}/ack")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/ack")
                     .about("Acknowledge several messages.")
                     .reads(RECEIPTS)
                     .answers(ITEM_RESULTS))
-            .at(Route.post("/queue/{queue}/ack")
+            .at(CommandRoute.post("/queue/{queue}/ack")
                     .compatible()
                     .about("Acknowledge a message.")
                     .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
@@ -180,59 +185,59 @@ public final class QueueDescriptors {
                     "queue.nack", "Returns messages to the queue, at once or after a delay.")
             .takes(DELIVERIES, optional(DELAY_MS, QueueFields.DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
             .redis("QNACK", -3, KeySpec.ONE)
-            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/nack")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/nack")
                     .about("Return a message to the queue: at once, after a delay, or with backoff.")
                     .reads(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .answers(SUCCESS))
-            .at(Route.post("/api/v1/queues/{queue}/nack")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/nack")
                     .about("Return several messages to the queue.")
                     .reads(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
                     .answers(ITEM_RESULTS))
-            .at(Route.post("/queue/{queue}/nack")
+            .at(CommandRoute.post("/queue/{queue}/nack")
                     .compatible()
                     .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
                     .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
     static final CommandSpec REJECT = SETTLING.write("queue.reject", "Turns messages into dead letters.")
             .takes(DELIVERIES, optional(DELIVERY_ERROR))
             .redis("QREJECT", -3, KeySpec.ONE)
-            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/reject")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/reject")
                     .about("Turn a message into a dead letter.")
                     .reads(optional(DELIVERY_ERROR))
                     .answers(SUCCESS))
-            .at(Route.post("/api/v1/queues/{queue}/reject")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/reject")
                     .about("Turn several messages into dead letters.")
                     .reads(RECEIPTS, optional(DELIVERY_ERROR))
                     .answers(ITEM_RESULTS));
     static final CommandSpec EXTEND = SETTLING.write("queue.extend", "Extends the leases of deliveries.")
             .takes(DELIVERIES, LEASE)
             .redis("QEXTEND", -4, KeySpec.ONE, FAST)
-            .at(Route.post("/api/v1/queues/{queue}/messages/{id}/extend")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/extend")
                     .about("Set a new lease, which starts now.")
                     .reads(LEASE)
                     .answers(SUCCESS))
-            .at(Route.post("/api/v1/queues/{queue}/extend")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/extend")
                     .about("Set new leases, which start now.")
                     .reads(RECEIPTS, LEASE)
                     .answers(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
             .takes(MESSAGE_ID, optional(TYPE))
             .answers(QueueFields.STORED_MESSAGE)
-            .at(Route.get("/api/v1/queues/{queue}/messages/{id}")
+            .at(CommandRoute.get("/api/v1/queues/{queue}/messages/{id}")
                     .about("Return a message in any state without receiving it.")
                     .query(optional(TYPE)));
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
             .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
-            .answers(SUCCESS, QUEUE, CommonFields.CREATED)
+            .answers(SUCCESS, QUEUE, CommonCommandFields.CREATED)
             .retried(RetrySafety.FREELY)
-            .redis("QCREATE", -2, KeySpec.ONE, CommandFlag.DENYOOM)
+            .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)
             .at(CONFIGURE_ROUTE)
             .at(UPDATE_ROUTE)
-            .at(Route.post("/queue/{queue}").compatible());
+            .at(CommandRoute.post("/queue/{queue}").compatible());
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
-            .takes(optional(QueueFields.PREVIEW), CommonFields.PAGING)
-            .answers(QueueFields.DATA, CommonFields.PAGE_METADATA)
-            .at(Route.get("/api/v1/queues/{queue}/messages")
+            .takes(optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
+            .answers(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
+            .at(CommandRoute.get("/api/v1/queues/{queue}/messages")
                     .about("Lists messages without receiving them, the oldest first."));
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
             .answers(QueueFields.DEPTH)
@@ -241,50 +246,50 @@ public final class QueueDescriptors {
             .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
             .redis("QSTATS", 2, KeySpec.ONE)
             .at(DESCRIBE_ROUTE)
-            .at(Route.get("/api/v1/queues/{queue}/stats"))
-            .at(Route.get("/queue/{queue}/stats").compatible());
+            .at(CommandRoute.get("/api/v1/queues/{queue}/stats"))
+            .at(CommandRoute.get("/queue/{queue}/stats").compatible());
     static final CommandSpec LIST = ALL.read("queue.list", "Lists queues by name.")
-            .takes(CommonFields.PAGING)
+            .takes(CommonCommandFields.PAGING)
             .needs(Permission.INSPECT)
             .answers(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
             .redis("QLIST", -1, KeySpec.NONE)
             .at(PAGE_ROUTE)
-            .at(Route.get("/queue/list").compatible());
+            .at(CommandRoute.get("/queue/list").compatible());
     static final CommandSpec PURGE = ON_QUEUE.write("queue.purge", "Removes the messages of a queue.")
             .takes(optional(QueueFields.SCOPE))
             .answers(SUCCESS, DeliveryFields.PURGED)
             .redis("QPURGE", -2, KeySpec.ONE)
-            .at(Route.post("/api/v1/queues/{queue}/purge")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/purge")
                     .about("Remove messages: those that wait for delivery, all, or the dead letters."))
             .at(PURGE_DEAD_ROUTE)
-            .at(Route.post("/queue/{queue}/purge").compatible());
+            .at(CommandRoute.post("/queue/{queue}/purge").compatible());
     static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
             .takes(optional(DeliveryFields.FORCE))
             .answers(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
-            .at(Route.delete("/api/v1/queues/{queue}").status(204))
-            .at(Route.delete("/queue/{queue}").compatible());
+            .at(CommandRoute.delete("/api/v1/queues/{queue}").status(204))
+            .at(CommandRoute.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Stops the delivery of messages.")
             .answers(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
-            .at(Route.post("/api/v1/queues/{queue}/pause"));
+            .at(CommandRoute.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Continues the delivery of messages.")
             .answers(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
-            .at(Route.post("/api/v1/queues/{queue}/resume"));
+            .at(CommandRoute.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
-            .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonFields.PAGING)
-            .answers(QueueFields.DATA, CommonFields.PAGE_METADATA)
+            .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
+            .answers(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
             .redis("QDEAD", -2, KeySpec.ONE)
-            .at(Route.get("/api/v1/queues/{queue}/dead-letters")
+            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters")
                     .about("Lists the dead letters of a queue, the oldest first."));
     static final CommandSpec DEADGET = INSPECT.read("queue.deadget", "Returns a dead letter with its history.")
             .takes(MESSAGE_ID, optional(TYPE))
             .answers(QueueFields.STORED_MESSAGE)
             .redis("QDEADGET", 3, KeySpec.ONE)
-            .at(Route.get("/api/v1/queues/{queue}/dead-letters/{id}")
+            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/{id}")
                     .about("Return a dead letter with its payload and history.")
                     .query(optional(TYPE)));
     static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Publishes dead letters again.")
@@ -295,16 +300,16 @@ public final class QueueDescriptors {
                     integer("redriven_at_once", "How many were published again before the response."),
                     DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
-            .at(Route.post("/api/v1/queues/{queue}/dead-letters/redrive")
+            .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
                     .about("Publish dead letters again: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read(
                     "queue.redrivestate", "Returns the progress of publishing dead letters again.")
             .answers(DeliveryFields.REDRIVE_STATE)
-            .at(Route.get("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops publishing dead letters again.")
             .answers(flag("stopped", "Whether a redrive was running."))
             .retried(RetrySafety.FREELY)
-            .at(Route.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
+            .at(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
             .takes(optional(MESSAGE_ID, IDS))
             .answers(optional(SUCCESS, DeliveryFields.RESULTS))

@@ -19,7 +19,7 @@ import static io.synap.server.core.command.DeliveryFields.NO_ACK;
 import static io.synap.server.core.command.DeliveryFields.RECEIPT;
 import static io.synap.server.core.command.DeliveryFields.RECEIPTS;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.QueueSetting;
@@ -172,7 +172,7 @@ final class QueueFields {
             "ReceivedMessage",
             MESSAGE_ID,
             RECEIPT,
-            optional(STORED_PAYLOAD, PAYLOAD_BASE64, CommonFields.ENCODING),
+            optional(STORED_PAYLOAD, PAYLOAD_BASE64, CommonCommandFields.ENCODING),
             PRIORITY,
             DeliveryFields.DELIVERY_COUNT,
             DeliveryFields.REDELIVERED,
@@ -196,7 +196,7 @@ final class QueueFields {
                     string("state", "A waiting message is behind another one with its ordering key.")
                             .oneOf("ready", "delayed", "waiting", "leased", "dead"),
                     DeliveryFields.DEATH_REASON,
-                    CommonFields.ERROR,
+                    CommonCommandFields.ERROR,
                     STORED_PAYLOAD,
                     HEADERS,
                     array("history", MESSAGE_HISTORY, "How its last deliveries ended."),
@@ -211,10 +211,10 @@ final class QueueFields {
                     integer("first_died_ms", "When it became a dead letter for the first time."),
                     integer("last_died_ms", "When it became a dead letter for the last time."),
                     PAYLOAD_BASE64,
-                    CommonFields.ENCODING,
+                    CommonCommandFields.ENCODING,
                     HEADERS_BASE64));
     static final Field SETTINGS = field("settings", QUEUE_SETTINGS, "The settings of the queue.");
-    static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CommonFields.CREATED, SETTINGS);
+    static final FieldSchema CONFIGURED_QUEUE = FieldSchema.of(NAME, CommonCommandFields.CREATED, SETTINGS);
     private static final FieldSchema LISTED_MESSAGE = type(
             "ListedMessage",
             STORED_MESSAGE,

@@ -5,15 +5,15 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.ScatterGatherListing;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 import java.util.Map;
 
 /** Writes a page of queues with their statistics, in slices. Confined to one event loop. */
-final class QueueListWriter implements IncrementalReply {
+final class QueueListWriter implements SlicedReplyWriter {
     private static final int SLICE = 64;
     private static final List<String> STATISTICS = List.of(
             "depth",

@@ -2,22 +2,22 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import java.util.List;
 
 /**
- * The optional fields of a published message, in the order of their flags in {@link QueueCodec}. JSON, the Redis protocol
+ * The optional fields of a published message, in the order of their flags in {@link QueueOperationCodec}. JSON, the Redis protocol
  * and the operation log read and write them by this table.
  */
 public enum QueueMessageField {
-    PRIORITY(QueueFields.PRIORITY, "PRIORITY", QueueCodec.HAS_PRIORITY, Encoding.BYTE),
-    DELAY(QueueFields.DELAY_MS, "DELAY", QueueCodec.HAS_DELAY, Encoding.LONG),
-    TTL(QueueFields.TTL_MS, "TTL", QueueCodec.HAS_TTL, Encoding.LONG),
-    MAX_DELIVERIES(QueueFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueCodec.HAS_MAX_DELIVERIES, Encoding.INT),
-    DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueCodec.HAS_DEDUP_ID, Encoding.TEXT),
-    ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueCodec.HAS_ORDERING_KEY, Encoding.TEXT);
+    PRIORITY(QueueFields.PRIORITY, "PRIORITY", QueueOperationCodec.HAS_PRIORITY, Encoding.BYTE),
+    DELAY(QueueFields.DELAY_MS, "DELAY", QueueOperationCodec.HAS_DELAY, Encoding.LONG),
+    TTL(QueueFields.TTL_MS, "TTL", QueueOperationCodec.HAS_TTL, Encoding.LONG),
+    MAX_DELIVERIES(QueueFields.MAX_DELIVERIES, "MAXDELIVERIES", QueueOperationCodec.HAS_MAX_DELIVERIES, Encoding.INT),
+    DEDUP_ID(QueueFields.DEDUP_ID, "DEDUP", QueueOperationCodec.HAS_DEDUP_ID, Encoding.TEXT),
+    ORDERING_KEY(QueueFields.ORDERING_KEY, "KEY", QueueOperationCodec.HAS_ORDERING_KEY, Encoding.TEXT);
 
-    /** A field's {@link QueueCodec} encoding. */
+    /** A field's {@link QueueOperationCodec} encoding. */
     enum Encoding {
         BYTE,
         INT,

@@ -1,14 +1,14 @@
 package io.synap.server.data.queue;
 
-import io.synap.engine.memory.LargeValue;
-import io.synap.engine.queue.MessageState;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +37,10 @@ final class QueueMessageJsonWriter {
 
     /** Writes all messages as field {@code messages}. */
     void receivedAll(
-            ResultEncoder out, MessageCopyBuffer messages, int queueMaxDeliveries, PayloadJsonCodec.Form form) {
+            ResultEncoder out,
+            QueueMessageCopyBuffer messages,
+            int queueMaxDeliveries,
+            QueuePayloadJsonCodec.Form form) {
         out.name("messages").beginArray();
         for (int i = 0; i < messages.count(); i++) {
             out.beginObject();
@@ -50,10 +53,10 @@ final class QueueMessageJsonWriter {
     /** Writes a message that was delivered. */
     void received(
             ResultEncoder out,
-            MessageCopyBuffer messages,
+            QueueMessageCopyBuffer messages,
             int index,
             int queueMaxDeliveries,
-            PayloadJsonCodec.Form form) {
+            QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
         int own = QueueMessageBlock.maxDeliveries(message);
         int maxDeliveries = own == 0 ? queueMaxDeliveries : own;
@@ -112,23 +115,24 @@ final class QueueMessageJsonWriter {
         out.endArray();
     }
 
-    void payload(ResultEncoder out, MessageCopyBuffer messages, int index, PayloadJsonCodec.Form form) {
+    void payload(ResultEncoder out, QueueMessageCopyBuffer messages, int index, QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
         int length = QueueMessageBlock.payloadLength(message);
-        @Nullable LargeValue large = messages.takeLarge(index);
+        @Nullable LargeValueHandle large = messages.takeLarge(index);
         if (large == null) {
-            PayloadJsonCodec.write(out, QueueMessageBlock.payload(message), length, form);
+            QueuePayloadJsonCodec.write(out, QueueMessageBlock.payload(message), length, form);
             return;
         }
         try (large) {
             large.copy(0, length, largePayload.reserve(length));
         }
-        PayloadJsonCodec.write(out, largePayload.address(), length, form);
+        QueuePayloadJsonCodec.write(out, largePayload.address(), length, form);
     }
 
-    /** Writes the start of the payload of a copy by {@link MessageCopyBuffer#withPreviews}. */
+    /** Writes the start of the payload of a copy by {@link QueueMessageCopyBuffer#withPreviews}. */
     static void preview(ResultEncoder out, long copy) {
-        ValueJson.named(out, "preview", QueueMessageBlock.payload(copy), MessageCopyBuffer.previewLength(copy));
+        ValueJsonCodec.named(
+                out, "preview", QueueMessageBlock.payload(copy), QueueMessageCopyBuffer.previewLength(copy));
     }
 
     private void common(ResultEncoder out, long message) {
@@ -167,7 +171,7 @@ final class QueueMessageJsonWriter {
         out.endArray();
     }
 
-    private static String state(MessageState state) {
+    private static String state(QueueMessageState state) {
         return switch (state) {
             case READY -> "ready";
             case DELAYED -> "delayed";
@@ -180,7 +184,7 @@ final class QueueMessageJsonWriter {
     /** Writes a text, or {@code name_base64} if it is not UTF-8; nothing if it is empty. */
     private static void text(ResultEncoder out, String name, long address, int length) {
         if (length > 0) {
-            ValueJson.named(out, name, address, length);
+            ValueJsonCodec.named(out, name, address, length);
         }
     }
 }

@@ -4,7 +4,7 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +49,7 @@ public final class QueueMessageOptions {
         at = putText(at, name);
         putText(at, value);
         headersLength = (int) length;
-        flags |= QueueCodec.HAS_HEADERS;
+        flags |= QueueOperationCodec.HAS_HEADERS;
         return this;
     }
 
@@ -60,13 +60,13 @@ public final class QueueMessageOptions {
     }
 
     void writeTo(OperationWriter writer) {
-        writer.putByte(flags | QueueCodec.DROPS_BY_ID);
+        writer.putByte(flags | QueueOperationCodec.DROPS_BY_ID);
         for (QueueMessageField field : QueueMessageField.ALL) {
             if ((flags & field.flag) != 0) {
                 write(field, writer);
             }
         }
-        if ((flags & QueueCodec.HAS_HEADERS) != 0) {
+        if ((flags & QueueOperationCodec.HAS_HEADERS) != 0) {
             writer.putBytes(headers.address(), headersLength);
         }
     }

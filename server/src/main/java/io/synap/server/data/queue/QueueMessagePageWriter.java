@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A page ends at its limit, at the last message, or after {@link #VISITS_MAX} of them. So a page can be short or even
  * empty and still have a cursor.
  */
-final class QueueMessagePageWriter implements IncrementalReply {
+final class QueueMessagePageWriter implements SlicedReplyWriter {
     private static final int SLICE = 512;
     private static final int VISITS_MAX = 100_000;
 
     private final QueueServiceAdapter store;
     private final QueueMessageJsonWriter json;
-    private final @Nullable DeadLetterFilter filter;
+    private final @Nullable DeadLetterPredicate filter;
     private final NativeByteString queue;
     private final int limit;
     private final boolean previews;
@@ -30,7 +30,7 @@ final class QueueMessagePageWriter implements IncrementalReply {
     QueueMessagePageWriter(
             QueueServiceAdapter store,
             QueueMessageJsonWriter json,
-            @Nullable DeadLetterFilter filter,
+            @Nullable DeadLetterPredicate filter,
             long cursor,
             int limit,
             boolean previews) {
@@ -45,7 +45,7 @@ final class QueueMessagePageWriter implements IncrementalReply {
 
     @Override
     public boolean write(ResultEncoder out) {
-        MessageCopyBuffer copies = store.receiver().messages();
+        QueueMessageCopyBuffer copies = store.receiver().messages();
         // Reads no more than the page can still take, so that the cursor does not skip a message.
         int count = Math.min(SLICE, limit - found);
         cursor = filter == null

@@ -10,14 +10,14 @@ public final class QueueMessagePager {
     private QueueMessagePager() {}
 
     /**
-     * Reads dead letters with only the {@linkplain MessageCopyBuffer#withPreviews start} of their payloads, the oldest first.
+     * Reads dead letters with only the {@linkplain QueueMessageCopyBuffer#withPreviews start} of their payloads, the oldest first.
      *
      * @param cursor 0, or the result of the last call
      * @return the cursor of the next page; 0 at the end
      * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
      */
     public static long deadLetters(
-            QueueService commands, NativeRange queue, long cursor, int countMax, MessageCopyBuffer into) {
+            QueueService commands, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer into) {
         return read(
                 (from, count) -> commands.deadLetters(queue, from, (int) count, into.withPreviews()),
                 cursor,
@@ -27,7 +27,7 @@ public final class QueueMessagePager {
 
     /** As {@link #deadLetters}, for the messages in all other states. */
     public static long messages(
-            QueueService commands, NativeRange queue, long cursor, int countMax, MessageCopyBuffer into) {
+            QueueService commands, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer into) {
         return read(
                 (from, count) -> commands.messages(queue, from, (int) count, into.withPreviews()),
                 cursor,
@@ -35,7 +35,7 @@ public final class QueueMessagePager {
                 into);
     }
 
-    private static long read(LongBinaryOperator step, long cursor, int countMax, MessageCopyBuffer into) {
+    private static long read(LongBinaryOperator step, long cursor, int countMax, QueueMessageCopyBuffer into) {
         into.clear();
         long next = cursor;
         do {

@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
-import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.Queue;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.HashSlots;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.MetricFamilies;
@@ -126,9 +126,9 @@ public final class QueueMetrics implements MetricSource {
             for (int priority = 0; priority < readyByPriority.length; priority++) {
                 readyByPriority[priority] += queue.readyByPriority().get(priority);
             }
-            delayed += queue.count(MessageState.DELAYED) + queue.count(MessageState.WAITING);
-            leased += queue.count(MessageState.LEASED);
-            deadLetters += queue.count(MessageState.DEAD);
+            delayed += queue.count(QueueMessageState.DELAYED) + queue.count(QueueMessageState.WAITING);
+            leased += queue.count(QueueMessageState.LEASED);
+            deadLetters += queue.count(QueueMessageState.DEAD);
             consumers += queue.consumers();
             oldestMillis = Math.max(oldestMillis, queue.oldestReadyAgeMillis(now));
         }

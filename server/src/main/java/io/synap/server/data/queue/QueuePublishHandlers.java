@@ -6,11 +6,11 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.OperationOutcomes;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +76,7 @@ final class QueuePublishHandlers {
     }
 
     private void add(JsonObjectReader message) {
-        PayloadJsonCodec.read(message, payload);
+        QueuePayloadJsonCodec.read(message, payload);
         options.clear();
         for (QueueMessageField field : QueueMessageField.ALL) {
             if (message.has(field.jsonName())) {
@@ -109,8 +109,8 @@ final class QueuePublishHandlers {
     private void addHeaders(JsonObjectReader message) {
         JsonNode headers = message.find(QueueFields.HEADERS);
         String trace = traceparent;
-        if (trace != null && (headers == null || !headers.has(Tracing.HEADER))) {
-            options.addHeader(headerName.set(Tracing.HEADER), headerValue.set(trace));
+        if (trace != null && (headers == null || !headers.has(RequestTracer.HEADER))) {
+            options.addHeader(headerName.set(RequestTracer.HEADER), headerValue.set(trace));
         }
         if (headers == null || headers.isNull()) {
             return;
@@ -119,7 +119,7 @@ final class QueuePublishHandlers {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
         for (Map.Entry<String, JsonNode> header : headers.properties()) {
-            ValueJson.read(header.getValue(), headerValue);
+            ValueJsonCodec.read(header.getValue(), headerValue);
             options.addHeader(headerName.set(header.getKey()), headerValue);
         }
     }

@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
@@ -34,7 +34,7 @@ final class QueueReceiveHandlers {
             long leaseMillis,
             long waitMillis,
             boolean noAck,
-            PayloadJsonCodec.Form payload,
+            QueuePayloadJsonCodec.Form payload,
             Form form) {}
 
     private final QueueServiceAdapter store;
@@ -59,7 +59,7 @@ final class QueueReceiveHandlers {
         RequestParameters arguments = call.arguments();
         long max = IntegerArguments.inRange(arguments, QueueFields.MAX, 1, limits.batchMax());
         store.readConsumer(call);
-        receive(call, options(arguments, (int) max, PayloadJsonCodec.Form.TEXT, Form.LIST));
+        receive(call, options(arguments, (int) max, QueuePayloadJsonCodec.Form.TEXT, Form.LIST));
     }
 
     /** Receives one message for the short routes. */
@@ -70,18 +70,19 @@ final class QueueReceiveHandlers {
     private void consume(CommandCall call, Form form) {
         store.readQueue(call);
         call.name(1, store.consumer, QueueFields.CONSUMER_ID.name(), DeliveryFields.CONSUMER.name());
-        receive(call, options(call.arguments(), 1, PayloadJsonCodec.Form.OCTETS, form));
+        receive(call, options(call.arguments(), 1, QueuePayloadJsonCodec.Form.OCTETS, form));
     }
 
-    private static Options options(RequestParameters arguments, int max, PayloadJsonCodec.Form payload, Form form) {
+    private static Options options(
+            RequestParameters arguments, int max, QueuePayloadJsonCodec.Form payload, Form form) {
         long lease = lease(arguments);
-        long wait = IntegerArguments.millis(arguments, CommonFields.WAIT_MS);
+        long wait = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
         return new Options(
                 max,
                 lease,
                 wait,
                 arguments.flag(DeliveryFields.NO_ACK),
-                PayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payload),
+                QueuePayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payload),
                 form);
     }
 
@@ -136,7 +137,7 @@ final class QueueReceiveHandlers {
     }
 
     private void write(ResultEncoder out, Options options) {
-        MessageCopyBuffer messages = store.receiver().messages();
+        QueueMessageCopyBuffer messages = store.receiver().messages();
         out.beginObject();
         switch (options.form) {
             case LIST -> json.receivedAll(out, messages, store.maxDeliveries(), options.payload);

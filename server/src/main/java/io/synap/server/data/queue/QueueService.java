@@ -2,8 +2,8 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.HashSlots;
@@ -15,13 +15,13 @@ import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.QueueCodec;
 import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Scope;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.InternalQueues;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
@@ -69,13 +69,13 @@ public final class QueueService {
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
                 "a queue's name has 1 to 512 bytes");
         begin(OperationType.QUEUE_CONFIGURE, queue);
-        writer.putByte(mode.code() | QueueCodec.CONTINUES_IDS);
+        writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
             QueueArgumentValidator.check(setting.allows(value), "a setting is out of range");
             writer.putByte(setting.code()).putLong(value);
         });
         if (mode != Mode.UPDATE && !exists(queue)) {
-            HeapLimit.check();
+            RetainedHeapLimit.check();
             if (access.queueCount() >= limits.queuesMax()) {
                 throw LimitHitCounter.QUEUES.refuses(new SynapException(ErrorCode.LIMIT_REACHED));
             }
@@ -107,7 +107,7 @@ public final class QueueService {
     /** Removes messages; the outcome's number is how many. */
     public OperationOutcome purge(NativeRange queue, Scope scope) {
         begin(OperationType.QUEUE_PURGE, queue);
-        writer.putByte(scope.code() | QueueCodec.FORGETS_DEDUP);
+        writer.putByte(scope.code() | QueueOperationCodec.FORGETS_DEDUP);
         OperationOutcome outcome = write(ShardAccessor.noSink());
         if (scope == Scope.ALL) {
             access.deliveries().emptied(queue.address(), queue.length());
@@ -123,7 +123,7 @@ public final class QueueService {
     /** Adds a message without options. */
     public void add(NativeRange payload) {
         checkPayload(payload);
-        writer.putByte(QueueCodec.DROPS_BY_ID).putBytes(payload.address(), payload.length());
+        writer.putByte(QueueOperationCodec.DROPS_BY_ID).putBytes(payload.address(), payload.length());
     }
 
     public void add(NativeRange payload, QueueMessageOptions options) {
@@ -180,7 +180,12 @@ public final class QueueService {
      * @param noAck whether delivery removes the messages
      */
     public OperationOutcome receive(
-            NativeRange queue, NativeRange consumer, int messagesMax, long leaseMillis, boolean noAck, ValueSink sink) {
+            NativeRange queue,
+            NativeRange consumer,
+            int messagesMax,
+            long leaseMillis,
+            boolean noAck,
+            OperationResultSink sink) {
         QueueArgumentValidator.check(
                 consumer.length() > 0 && consumer.length() <= QueueLimits.CONSUMER_NAME_BYTES_MAX,
                 "a consumer's name has 1 to 256 bytes");
@@ -201,18 +206,18 @@ public final class QueueService {
      * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no capacity for it
      */
     public void admit(NativeRange queue, NativeRange consumer, boolean noAck) {
-        if (!noAck && HeapLimit.isReached()) {
+        if (!noAck && RetainedHeapLimit.isReached()) {
             read(queue, found -> {
-                if (found.consumersInFlight() >= HeapLimit.CONSUMERS_MIN
+                if (found.consumersInFlight() >= RetainedHeapLimit.CONSUMERS_MIN
                         && !found.knowsConsumer(consumer.address(), consumer.length())) {
-                    throw HeapLimit.refusal();
+                    throw RetainedHeapLimit.refusal();
                 }
             });
         }
     }
 
     /** Retains a large payload after the lock is released; call it only from the sink of a receive or a read. */
-    public LargeValue retainLarge(long message) {
+    public LargeValueHandle retainLarge(long message) {
         return access.shard(shard).queues().retainLarge(message);
     }
 
@@ -224,16 +229,16 @@ public final class QueueService {
     /**
      * Starts to return deliveries to the queue; {@link #addDelivery} and {@link #settle} follow.
      *
-     * @param delayMillis or {@link QueueCodec#BACKOFF}, {@link QueueCodec#RELEASE}, {@link QueueCodec#BEHIND}, {@link
-     *     QueueCodec#LOST}
+     * @param delayMillis or {@link QueueOperationCodec#BACKOFF}, {@link QueueOperationCodec#RELEASE}, {@link QueueOperationCodec#BEHIND}, {@link
+     *     QueueOperationCodec#LOST}
      * @param error null if the consumer reported no error
      */
     public void beginNack(NativeRange queue, long delayMillis, @Nullable NativeRange error) {
         QueueArgumentValidator.check(
-                delayMillis == QueueCodec.RELEASE
-                        || delayMillis == QueueCodec.BEHIND
-                        || delayMillis == QueueCodec.LOST
-                        || (delayMillis >= QueueCodec.BACKOFF && delayMillis <= QueueSetting.MILLIS_MAX),
+                delayMillis == QueueOperationCodec.RELEASE
+                        || delayMillis == QueueOperationCodec.BEHIND
+                        || delayMillis == QueueOperationCodec.LOST
+                        || (delayMillis >= QueueOperationCodec.BACKOFF && delayMillis <= QueueSetting.MILLIS_MAX),
                 "the delay is out of range");
         begin(OperationType.QUEUE_NACK, queue);
         writer.putLong(delayMillis);
@@ -289,7 +294,7 @@ public final class QueueService {
     /** Starts to publish dead letters again; {@link #addId} and {@link #settle} follow. */
     public void beginRedrive(NativeRange queue) {
         begin(OperationType.QUEUE_REDRIVE, queue);
-        idFlags = QueueCodec.WITHOUT_TTL;
+        idFlags = QueueOperationCodec.WITHOUT_TTL;
     }
 
     /**
@@ -300,7 +305,7 @@ public final class QueueService {
     public void beginRemove(NativeRange queue, boolean onlyDead) {
         begin(OperationType.QUEUE_REMOVE, queue);
         idFlags = 0;
-        writer.putByte((onlyDead ? 1 : 0) | QueueCodec.FORGETS_DEDUP);
+        writer.putByte((onlyDead ? 1 : 0) | QueueOperationCodec.FORGETS_DEDUP);
     }
 
     public void addId(long id) {
@@ -334,7 +339,7 @@ public final class QueueService {
         QueueArgumentValidator.check(messagesMax >= 0 && perSecond >= 0, "the count or the rate is negative");
         begin(OperationType.QUEUE_BEGIN_REDRIVE, queue);
         int code = reason == null ? 0 : reason.code();
-        writer.putByte(code | QueueCodec.REDRIVES_BESIDE | QueueCodec.REDRIVES_WITHOUT_TTL)
+        writer.putByte(code | QueueOperationCodec.REDRIVES_BESIDE | QueueOperationCodec.REDRIVES_WITHOUT_TTL)
                 .putBytes(error == null ? 0 : error.address(), errorLength)
                 .putLong(diedFrom)
                 .putLong(diedBefore)
@@ -382,7 +387,7 @@ public final class QueueService {
      *
      * @throws SynapException QUEUE_NOT_FOUND
      */
-    public boolean message(NativeRange name, long id, ValueSink sink) {
+    public boolean message(NativeRange name, long id, OperationResultSink sink) {
         boolean[] found = new boolean[1];
         read(name, queue -> {
             long message = queue.find(id);
@@ -401,7 +406,7 @@ public final class QueueService {
      * @return the cursor of the next page; 0 at the end
      * @throws SynapException QUEUE_NOT_FOUND
      */
-    public long deadLetters(NativeRange name, long cursor, int countMax, ValueSink sink) {
+    public long deadLetters(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
         long[] next = new long[1];
         read(name, queue -> next[0] = queue.deadLetters(cursor, countMax, sink));
@@ -409,7 +414,7 @@ public final class QueueService {
     }
 
     /** As {@link #deadLetters}, for the messages in all other states. */
-    public long messages(NativeRange name, long cursor, int countMax, ValueSink sink) {
+    public long messages(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
         long[] next = new long[1];
         read(name, queue -> next[0] = queue.messages(cursor, countMax, sink));
@@ -459,7 +464,7 @@ public final class QueueService {
         QueueArgumentValidator.check(count > 0 && count <= QueueLimits.BATCH_MAX, "the count is not in 1 to 10000");
     }
 
-    private OperationOutcome write(ValueSink sink) {
+    private OperationOutcome write(OperationResultSink sink) {
         return access.write(writer.end(), sink);
     }
 }

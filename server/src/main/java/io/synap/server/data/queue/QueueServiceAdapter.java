@@ -7,7 +7,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.value.NativeByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +86,7 @@ final class QueueServiceAdapter {
      */
     void ensureLogCapacity(long bytes) {
         if (!commands.access().hasLogSpace(bytes + queue.length() + OVERHEAD_BYTES)) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
     }
 

@@ -1,11 +1,11 @@
 package io.synap.server.data.queue;
 
-import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueCounter;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.engine.queue.RedriveStatus;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.QueueSetting;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,7 +23,7 @@ public final class QueueStatsSnapshot {
     private final byte[] name;
     private final long[] settings = new long[QueueSetting.values().length];
     private final long[] counters = new long[QueueCounter.values().length];
-    private final long[] messages = new long[MessageState.values().length];
+    private final long[] messages = new long[QueueMessageState.values().length];
     private final long[] readyByPriority = new long[PRIORITIES];
     private final long bytes;
     private final long oldestReadyMillis;
@@ -38,7 +38,7 @@ public final class QueueStatsSnapshot {
         for (QueueCounter counter : QueueCounter.values()) {
             counters[index(counter)] = queue.counter(counter);
         }
-        for (MessageState state : MessageState.values()) {
+        for (QueueMessageState state : QueueMessageState.values()) {
             messages[index(state)] = queue.count(state);
         }
         for (int priority = 0; priority < PRIORITIES; priority++) {
@@ -90,23 +90,23 @@ public final class QueueStatsSnapshot {
 
     /** The queue's name for logs and labels. */
     public String nameText() {
-        return NameFormatter.of(name);
+        return BinaryNameEscaper.of(name);
     }
 
     public long setting(QueueSetting setting) {
         return settings[index(setting)];
     }
 
-    public long count(MessageState state) {
+    public long count(QueueMessageState state) {
         return messages[index(state)];
     }
 
     /** Messages in all states except dead letters. */
     public long depth() {
-        return count(MessageState.READY)
-                + count(MessageState.DELAYED)
-                + count(MessageState.WAITING)
-                + count(MessageState.LEASED);
+        return count(QueueMessageState.READY)
+                + count(QueueMessageState.DELAYED)
+                + count(QueueMessageState.WAITING)
+                + count(QueueMessageState.LEASED);
     }
 
     /** Ready messages by priority, starting with priority 0. */
@@ -145,11 +145,11 @@ public final class QueueStatsSnapshot {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("depth", depth());
         all.put("consumers", (long) consumers);
-        all.put("ready", count(MessageState.READY));
-        all.put("delayed", count(MessageState.DELAYED));
-        all.put("waiting", count(MessageState.WAITING));
-        all.put("in_flight", count(MessageState.LEASED));
-        all.put("dead_letters", count(MessageState.DEAD));
+        all.put("ready", count(QueueMessageState.READY));
+        all.put("delayed", count(QueueMessageState.DELAYED));
+        all.put("waiting", count(QueueMessageState.WAITING));
+        all.put("in_flight", count(QueueMessageState.LEASED));
+        all.put("dead_letters", count(QueueMessageState.DEAD));
         all.put("bytes", bytes);
         all.put("oldest_ready_age_ms", oldestReadyAgeMillis(now));
         all.put("ready_by_priority", readyByPriority());

@@ -2,20 +2,20 @@ package io.synap.server.data.queue;
 
 import io.netty.util.concurrent.Future;
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.Queue;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandHandler;
-import io.synap.server.core.dispatch.LiveSubscription;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
-import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.BlockedClientRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * acknowledgements. It does not report leases that expire, so the subscription reads the queue when the next lease
  * should have expired.
  */
-final class QueueSubscription implements LiveSubscription {
+final class QueueSubscription implements SubscriptionHandle {
     private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
     /** Messages of one turn of the event loop if no other consumer waits. */
     private static final int ALONE_MAX = 64;
@@ -143,7 +143,8 @@ final class QueueSubscription implements LiveSubscription {
 
     /** The number of messages that the client can take. */
     private int capacity() {
-        int prefetch = HeapLimit.isReached() ? Math.min(options.prefetch, PREFETCH_OF_FULL_HEAP) : options.prefetch;
+        int prefetch =
+                RetainedHeapLimit.isReached() ? Math.min(options.prefetch, PREFETCH_OF_FULL_HEAP) : options.prefetch;
         if (!options.noAck && unacknowledged.isFull(prefetch)) {
             return 0;
         }
@@ -175,7 +176,7 @@ final class QueueSubscription implements LiveSubscription {
             if (source.receive(options, most) > 0) {
                 deliver();
             }
-        } catch (LogFullException full) {
+        } catch (WalFullException full) {
             waitForLog();
         } catch (ShardBusyException busy) {
             // The waiter tries again.
@@ -190,7 +191,7 @@ final class QueueSubscription implements LiveSubscription {
     }
 
     private void deliver() {
-        MessageCopyBuffer messages = source.store().receiver().messages();
+        QueueMessageCopyBuffer messages = source.store().receiver().messages();
         if (!options.noAck) {
             for (int i = 0; i < messages.count(); i++) {
                 long message = messages.message(i);
@@ -286,7 +287,7 @@ final class QueueSubscription implements LiveSubscription {
     private static long deadline(Queue queue, Delivery delivery) {
         long message = queue.find(delivery.id());
         boolean leased = message != 0
-                && QueueMessageBlock.state(message) == MessageState.LEASED
+                && QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && QueueMessageBlock.deliveryNumber(message) == delivery.number();
         return leased ? QueueMessageBlock.leaseDeadline(message) : 0;
     }
@@ -320,12 +321,12 @@ final class QueueSubscription implements LiveSubscription {
         int to = Math.min(all.size(), from + SLICE);
         try {
             access().tick();
-            commands.beginNack(store.queue.set(queue), QueueCodec.LOST, null);
+            commands.beginNack(store.queue.set(queue), QueueOperationCodec.LOST, null);
             all.subList(from, to).forEach(each -> commands.addDelivery(each.id(), each.number()));
             store.ensureLogCapacityForOperation();
             var _ = commands.settle();
             access().endBatch();
-        } catch (LogFullException | SynapException refused) {
+        } catch (WalFullException | SynapException refused) {
             LOG.debug("{} unacknowledged messages return to the queue when their leases expire", all.size() - from);
             return;
         }

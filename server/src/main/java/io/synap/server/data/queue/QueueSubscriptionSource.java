@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.IntegerArguments;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
 import io.synap.server.core.value.JsonObjectReader;
@@ -40,7 +40,7 @@ final class QueueSubscriptionSource {
                 .add(QueueDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::close);
     }
 
-    LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         boolean published = call.dialect() == ApiDialect.SHORT;
         RequestParameters arguments = call.arguments();
         store.readQueue(call);
@@ -60,10 +60,10 @@ final class QueueSubscriptionSource {
         int prefetch = (int) IntegerArguments.inRange(
                 arguments,
                 QueueFields.SUBSCRIPTION_PREFETCH,
-                arguments.has(CommonFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);
-        PayloadJsonCodec.Form form = PayloadJsonCodec.Form.of(
+                arguments.has(CommonCommandFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);
+        QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
                 arguments.textOrNull(QueueFields.TYPE),
-                published ? PayloadJsonCodec.Form.OCTETS : PayloadJsonCodec.Form.TEXT);
+                published ? QueuePayloadJsonCodec.Form.OCTETS : QueuePayloadJsonCodec.Form.TEXT);
         QueueSubscription.Options options = new QueueSubscription.Options(
                 Bytes.of(store.queue.toArray()),
                 Bytes.of(store.consumer.toArray()),
@@ -91,7 +91,7 @@ final class QueueSubscriptionSource {
     /**
      * Receives messages for a subscription into {@link QueueServiceAdapter#receiver} and returns their number.
      *
-     * @throws io.synap.server.core.dispatch.LogFullException if the log is full
+     * @throws io.synap.server.core.dispatch.WalFullException if the log is full
      */
     int receive(QueueSubscription.Options options, int messagesMax) {
         long start = System.nanoTime();
@@ -111,7 +111,7 @@ final class QueueSubscriptionSource {
 
     /** Sends the messages that {@link #receive} received last. */
     void send(QueueSubscription.Options options, SubscriptionSink sink) {
-        MessageCopyBuffer messages = store.receiver().messages();
+        QueueMessageCopyBuffer messages = store.receiver().messages();
         if (options.batch() > 1) {
             sink.send(QueueDeliveryEvent.all(json, messages, store.maxDeliveries(), options.form()));
             return;

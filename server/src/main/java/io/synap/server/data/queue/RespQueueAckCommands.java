@@ -3,7 +3,7 @@ package io.synap.server.data.queue;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeRange;
-import io.synap.protocol.operation.QueueCodec;
+import io.synap.protocol.operation.QueueOperationCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
@@ -75,11 +75,11 @@ final class RespQueueAckCommands {
         for (int i = end; i < call.count(); i++) {
             boolean more = i + 1 < call.count();
             if (mayDelay && call.count() == 4 && call.is(i, "TRUE")) {
-                delayMillis = QueueCodec.BEHIND;
+                delayMillis = QueueOperationCodec.BEHIND;
             } else if (mayDelay && call.is(i, "BACKOFF")) {
-                delayMillis = QueueCodec.BACKOFF;
+                delayMillis = QueueOperationCodec.BACKOFF;
             } else if (mayDelay && call.is(i, "RELEASE")) {
-                delayMillis = QueueCodec.RELEASE;
+                delayMillis = QueueOperationCodec.RELEASE;
             } else if (mayDelay && call.is(i, "DELAY") && more) {
                 delayMillis = call.integer(++i);
                 if (delayMillis < 0) {

@@ -1,8 +1,8 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.queue.MessageState;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
@@ -21,11 +21,11 @@ final class RespQueueDeadLetterCommands {
     private static final int COMMON_FIELDS = 10;
 
     private final QueueService queues;
-    private final MessageCopyBuffer letters;
+    private final QueueMessageCopyBuffer letters;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
     private final Filter filter = new Filter();
 
-    RespQueueDeadLetterCommands(QueueService queues, MessageCopyBuffer letters) {
+    RespQueueDeadLetterCommands(QueueService queues, QueueMessageCopyBuffer letters) {
         this.queues = queues;
         this.letters = letters;
     }
@@ -67,7 +67,7 @@ final class RespQueueDeadLetterCommands {
         long id = receipt.parse(call.argument(2)).id();
         letters.clear();
         boolean found = queues.message(call.nameAt(1), id, letters);
-        if (!found || QueueMessageBlock.state(letters.message(0)) != MessageState.DEAD) {
+        if (!found || QueueMessageBlock.state(letters.message(0)) != QueueMessageState.DEAD) {
             letters.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
         }

@@ -1,7 +1,7 @@
 package io.synap.server.data.queue;
 
 import io.synap.engine.family.DataTypeStore;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -190,7 +190,7 @@ final class RespQueueReceiveCommand {
     }
 
     private void writeMessages(RespReplyEncoder reply, boolean withRedelivered) {
-        MessageCopyBuffer messages = receiver.messages();
+        QueueMessageCopyBuffer messages = receiver.messages();
         ShardAccessor access = receiver.commands().access();
         for (int i = 0; i < messages.count(); i++) {
             long message = messages.message(i);
@@ -208,9 +208,9 @@ final class RespQueueReceiveCommand {
     }
 
     /** Writes a message's payload; a large one is read as fast as the client reads the reply. */
-    static void payload(RespReplyEncoder reply, MessageCopyBuffer messages, int index) {
+    static void payload(RespReplyEncoder reply, QueueMessageCopyBuffer messages, int index) {
         long message = messages.message(index);
-        LargeValue large = messages.takeLarge(index);
+        LargeValueHandle large = messages.takeLarge(index);
         if (large == null) {
             reply.bulk(QueueMessageBlock.payload(message), QueueMessageBlock.payloadLength(message));
         } else {

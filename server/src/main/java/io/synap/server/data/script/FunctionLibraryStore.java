@@ -3,7 +3,7 @@ package io.synap.server.data.script;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.ClusterStateSync;
+import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.core.node.SystemRecordService;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -119,7 +119,7 @@ public final class FunctionLibraryStore {
     }
 
     /** Keeps the libraries the same in all shard groups. */
-    public void connect(ClusterStateSync groups) {
+    public void connect(GlobalStateSync groups) {
         sync = FunctionLibrarySync.connect(this, groups);
     }
 

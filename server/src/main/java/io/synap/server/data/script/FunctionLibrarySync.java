@@ -4,9 +4,9 @@ import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.ClusterStateSync;
-import io.synap.server.cluster.sharding.GroupLeaderClient.Body;
+import io.synap.server.cluster.sharding.GlobalStateSync;
 import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.SystemRecordService;
@@ -47,20 +47,20 @@ final class FunctionLibrarySync {
     private static final int ATTEMPTS_MAX = 16;
 
     private final FunctionLibraryStore libraries;
-    private final ClusterStateSync sync;
+    private final GlobalStateSync sync;
     private final DataNode node;
     /** Orders the pulls and the local changes of this group. */
     private final ReentrantLock lock = new ReentrantLock();
     /** The last that group 1 has sent, so that a lasting conflict does not transfer them again and again. */
     private volatile Map<String, FunctionLibrary> received = Map.of();
 
-    private FunctionLibrarySync(FunctionLibraryStore libraries, ClusterStateSync sync) {
+    private FunctionLibrarySync(FunctionLibraryStore libraries, GlobalStateSync sync) {
         this.libraries = libraries;
         this.sync = sync;
         this.node = sync.rpc().node();
     }
 
-    static FunctionLibrarySync connect(FunctionLibraryStore libraries, ClusterStateSync sync) {
+    static FunctionLibrarySync connect(FunctionLibraryStore libraries, GlobalStateSync sync) {
         FunctionLibrarySync shared = new FunctionLibrarySync(libraries, sync);
         sync.rpc().on(READ, shared::answerRead);
         sync.rpc().on(REPLACE, shared::answerReplace);
@@ -97,7 +97,7 @@ final class FunctionLibrarySync {
             if (!sync.isFirstGroup() && node.records().get(MERGED) != null) {
                 return false;
             }
-            ClusterStateSync.await(libraries.store(change));
+            GlobalStateSync.await(libraries.store(change));
             return true;
         } finally {
             lock.unlock();
@@ -159,8 +159,8 @@ final class FunctionLibrarySync {
             if (merges || !digest(first).equals(digest(libraries.all()))) {
                 byte[] stamp =
                         askOnce(STAMP, out -> out.writeInt(sync.rpc().self())).readNBytes(Long.BYTES);
-                ClusterStateSync.await(node.records().put(MERGED, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
-                ClusterStateSync.await(libraries.store(all -> {
+                GlobalStateSync.await(node.records().put(MERGED, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
+                GlobalStateSync.await(libraries.store(all -> {
                     all.clear();
                     all.putAll(first);
                 }));
@@ -168,7 +168,7 @@ final class FunctionLibrarySync {
         } catch (SynapException refused) {
             if (refused.code() == ErrorCode.VERSION_MISMATCH) {
                 LOG.warn("this group merges its libraries again: {}", refused.getMessage());
-                ClusterStateSync.await(node.records().remove(MERGED, SystemRecordService.ANY_VERSION));
+                GlobalStateSync.await(node.records().remove(MERGED, SystemRecordService.ANY_VERSION));
             }
             throw refused;
         } finally {
@@ -207,7 +207,7 @@ final class FunctionLibrarySync {
 
     private Body answerStamp(DataInputStream in) throws IOException, InterruptedException {
         int group = in.readInt();
-        long stamp = ClusterStateSync.await(
+        long stamp = GlobalStateSync.await(
                 node.records().put(COPIED + group, Bytes.utf8("1"), SystemRecordService.ANY_VERSION));
         return out -> out.writeLong(stamp);
     }
@@ -220,7 +220,7 @@ final class FunctionLibrarySync {
     private Body answerReplace(DataInputStream in) throws IOException, InterruptedException {
         String expected = in.readUTF();
         Map<String, FunctionLibrary> next = decode(in);
-        ClusterStateSync.await(libraries.store(all -> {
+        GlobalStateSync.await(libraries.store(all -> {
             if (!digest(all).equals(expected)) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other clients are changing the libraries");
             }

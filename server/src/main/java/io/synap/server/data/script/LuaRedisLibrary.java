@@ -1,7 +1,7 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespText;
 import java.nio.ByteBuffer;
@@ -143,7 +143,7 @@ final class LuaRedisLibrary {
             }
             case ',' -> {
                 frame.beginTable(LuaStringConstant.DOUBLE);
-                frame.push(DoubleText.parse(line, length));
+                frame.push(DoubleTextCodec.parse(line, length));
                 frame.setField();
             }
             default -> pushCounted(frame, type, (int) RespText.toLong(line, length));

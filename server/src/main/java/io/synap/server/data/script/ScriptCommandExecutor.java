@@ -1,6 +1,6 @@
 package io.synap.server.data.script;
 
-import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.AccessControl;
@@ -76,7 +76,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         if (!command.accepts(arguments.count())) {
             return error("ERR Wrong number of args calling Redis command from script");
         }
-        if (command.spec().has(CommandFlag.NOSCRIPT)
+        if (command.spec().has(RedisCommandFlag.NOSCRIPT)
                 || (!command.spec().keys().any() && REFUSED.contains(command.lowerName()))) {
             return error("ERR This Redis command is not allowed from script");
         }

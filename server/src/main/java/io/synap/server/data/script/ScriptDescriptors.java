@@ -1,12 +1,12 @@
 package io.synap.server.data.script;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.RetrySafety;
 import java.util.Locale;
 
@@ -31,7 +31,7 @@ public final class ScriptDescriptors {
 
     private static CommandSpec run(String name, String summary) {
         return command(name, summary)
-                .redis(name, -3, KEYS, CommandFlag.NOSCRIPT)
+                .redis(name, -3, KEYS, RedisCommandFlag.NOSCRIPT)
                 .with(CommandTrait.RETURNS_DATA)
                 .retried(RetrySafety.NEVER);
     }
@@ -43,7 +43,7 @@ public final class ScriptDescriptors {
 
     private static CommandSpec read(String name, String summary) {
         return command(name, summary)
-                .redis(name, -3, KEYS, CommandFlag.READONLY, CommandFlag.NOSCRIPT)
+                .redis(name, -3, KEYS, RedisCommandFlag.READONLY, RedisCommandFlag.NOSCRIPT)
                 .with(CommandTrait.RETURNS_DATA);
     }
 }

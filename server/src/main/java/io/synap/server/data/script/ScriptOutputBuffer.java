@@ -2,7 +2,7 @@ package io.synap.server.data.script;
 
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.protocol.resp.RespText;
 import java.nio.charset.StandardCharsets;
 
@@ -95,7 +95,7 @@ public final class ScriptOutputBuffer {
 
     /** A number as the commands write it. */
     ScriptOutputBuffer shortest(double number) {
-        return endAt(DoubleText.put(extend(NUMBER_BYTES_MAX), number));
+        return endAt(DoubleTextCodec.put(extend(NUMBER_BYTES_MAX), number));
     }
 
     /** A line of the Redis protocol with a type and a number. */

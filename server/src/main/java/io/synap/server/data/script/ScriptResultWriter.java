@@ -1,6 +1,6 @@
 package io.synap.server.data.script;
 
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 
 /** Converts the result of a script to a reply of the Redis protocol. Confined to the thread of its interpreter. */
 final class ScriptResultWriter {
@@ -59,7 +59,7 @@ final class ScriptResultWriter {
         } else if (has(table, LuaStringConstant.OK, LuaCApi.STRING)) {
             line(out, '+', frame.text(-1));
         } else if (has(table, LuaStringConstant.DOUBLE, LuaCApi.NUMBER)) {
-            number(out, ',', Double.isNaN(frame.number(-1)) ? "nan" : DoubleText.of(frame.number(-1)));
+            number(out, ',', Double.isNaN(frame.number(-1)) ? "nan" : DoubleTextCodec.of(frame.number(-1)));
         } else if (has(table, LuaStringConstant.BIG_NUMBER, LuaCApi.STRING)) {
             number(out, '(', frame.text(-1));
         } else if (has(table, LuaStringConstant.VERBATIM, LuaCApi.TABLE)

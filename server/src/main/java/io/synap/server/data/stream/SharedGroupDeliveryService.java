@@ -2,7 +2,7 @@ package io.synap.server.data.stream;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
@@ -15,7 +15,7 @@ import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -50,7 +50,7 @@ public final class SharedGroupDeliveryService {
     private final ShardAccessor access;
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
-    private ValueSink settled = ShardAccessor.noSink();
+    private OperationResultSink settled = ShardAccessor.noSink();
 
     SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
         this.access = access;
@@ -59,7 +59,7 @@ public final class SharedGroupDeliveryService {
 
     /** Tells a listener for each acknowledged event how long ago it was delivered, in milliseconds. */
     public void onProcessed(LongConsumer listener) {
-        settled = new ValueSink() {
+        settled = new OperationResultSink() {
             @Override
             public void value(long entry) {}
 
@@ -85,7 +85,7 @@ public final class SharedGroupDeliveryService {
             int count,
             boolean noAck,
             long leaseMillis,
-            ValueSink sink) {
+            OperationResultSink sink) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
         admit(room, group, consumer);
         begin(OperationType.SHARED_READ, room, group);
@@ -104,7 +104,7 @@ public final class SharedGroupDeliveryService {
             long afterMillis,
             long afterNumber,
             int count,
-            ValueSink sink) {
+            OperationResultSink sink) {
         admit(room, group, consumer);
         return execute(
                 new SharedGroupOperation.Reread(
@@ -126,7 +126,7 @@ public final class SharedGroupDeliveryService {
             NativeRange consumer,
             Claim claim,
             List<Target.Id> ids,
-            ValueSink sink) {
+            OperationResultSink sink) {
         admit(room, group, consumer);
         return execute(
                 new SharedGroupOperation.Claim(
@@ -157,7 +157,7 @@ public final class SharedGroupDeliveryService {
             StreamIdCodec start,
             int count,
             boolean justIds,
-            ValueSink sink) {
+            OperationResultSink sink) {
         admit(room, group, consumer);
         return execute(
                 new SharedGroupOperation.AutoClaim(
@@ -223,7 +223,7 @@ public final class SharedGroupDeliveryService {
 
     /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no capacity for it */
     void admit(NativeRange room, NativeRange group, NativeRange consumer) {
-        if (!HeapLimit.isReached()) {
+        if (!RetainedHeapLimit.isReached()) {
             return;
         }
         Shard shard = access.open(room.address(), room.length());
@@ -231,9 +231,9 @@ public final class SharedGroupDeliveryService {
             StreamRoom found = shard.streams().find(room.address(), room.length());
             SharedConsumerGroup its = SharedGroupService.find(found == null ? null : found.groups(), group);
             if (its != null
-                    && its.consumerCount() >= HeapLimit.CONSUMERS_MIN
+                    && its.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
                     && its.consumer(consumer.address(), consumer.length()) == null) {
-                throw HeapLimit.refusal();
+                throw RetainedHeapLimit.refusal();
             }
         } finally {
             access.close();
@@ -249,7 +249,7 @@ public final class SharedGroupDeliveryService {
         return Math.max(1, Math.min(count, limits.countMax()));
     }
 
-    private OperationOutcome execute(SharedGroupOperation operation, ValueSink sink) {
+    private OperationOutcome execute(SharedGroupOperation operation, OperationResultSink sink) {
         return access.write(SharedGroupOperationCodec.write(operation, writer), sink);
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream;
 
-import static io.synap.protocol.command.CommonFields.WAIT_MS;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommonCommandFields.WAIT_MS;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
 import static io.synap.protocol.command.Field.flag;
@@ -22,19 +22,19 @@ import static io.synap.server.core.command.DeliveryFields.RELEASE;
 import static io.synap.server.data.stream.StreamDescriptors.FROM;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.DeliveryFields;
 
 /** The commands and fields of the consumer groups of a room. Immutable. */
@@ -142,7 +142,7 @@ public final class SharedGroupDescriptors {
             PARTITION_COUNT,
             COMMITTED_PARTITIONS,
             LAST_REBALANCE_SECS,
-            CommonFields.CREATED_AT,
+            CommonCommandFields.CREATED_AT,
             MEMBERS,
             STATS_PARTITIONS);
     private static final FieldSchema ROOM_GROUP = type(
@@ -203,25 +203,25 @@ public final class SharedGroupDescriptors {
             .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
             .countedAs("group");
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
-            .takes(CommonFields.PAGING)
+            .takes(CommonCommandFields.PAGING)
             .answers(pageOf(ROOM_GROUP, "The groups."))
             .countedAs("group")
-            .at(Route.get("/api/v1/streams/{room}/groups"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups"));
     public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
                     "stream.group", "Returns the settings, the position and the figures of a group.")
             .answers(ROOM_GROUP)
-            .at(Route.get("/api/v1/streams/{room}/groups/{group}"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "stream.group_create", "Creates a group, or changes its settings.")
             .takes(optional(TYPE, FROM, SHARED_GROUP_SETTINGS, STRATEGY, SESSION_TIMEOUT_SECS, SESSION_TIMEOUT_MS))
             .answers(ROOM_GROUP)
             .retried(RetrySafety.FREELY)
             .countedAs("group")
-            .at(Route.put("/api/v1/streams/{room}/groups/{group}"));
+            .at(CommandRoute.put("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
-            .answers(CommonFields.SUCCESS)
+            .answers(CommonCommandFields.SUCCESS)
             .countedAs("group")
-            .at(Route.delete("/api/v1/streams/{room}/groups/{group}").status(204));
+            .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").status(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
                     "stream.receive", "Delivers events of a group to a consumer, and can wait for them.")
             .needs(Permission.READ)
@@ -230,74 +230,74 @@ public final class SharedGroupDescriptors {
                     optional(integer("limit", "The most events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
             .answers(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/receive"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
     public static final CommandSpec XREADGROUP = ALL.write(
                     "stream.xreadgroup", "Delivers events of a group to a consumer, and can wait for them.")
             .needs(Permission.READ)
-            .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, CommandFlag.BLOCKING)
+            .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .countedAs("receive")
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS);
     public static final CommandSpec ACK = SETTLING.write("stream.ack", "Acknowledges deliveries of a group.")
             .takes(RECEIPTS)
-            .redis("XACK", -4, KeySpec.ONE, CommandFlag.FAST)
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/ack"));
+            .redis("XACK", -4, KeySpec.ONE, RedisCommandFlag.FAST)
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/ack"));
     public static final CommandSpec NACK = SETTLING.write(
                     "stream.nack", "Returns events to the group, at once or after a delay.")
             .takes(RECEIPTS, optional(DELAY_MS, DeliveryFields.BACKOFF, RELEASE, DeliveryFields.DELIVERY_ERROR))
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/nack"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/nack"));
     public static final CommandSpec REJECT = SETTLING.write("stream.reject", "Turns deliveries into dead letters.")
             .takes(RECEIPTS, optional(DeliveryFields.DELIVERY_ERROR))
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/reject"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/reject"));
     public static final CommandSpec EXTEND = SETTLING.write("stream.extend", "Extends the leases of deliveries.")
             .takes(RECEIPTS, EXTEND_LEASE_MS)
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/extend"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/extend"));
     public static final CommandSpec PENDING_COMMAND = ON_GROUP.read(
                     "stream.pending", "Lists the deliveries that are not acknowledged.")
-            .takes(optional(DeliveryFields.CONSUMER), CommonFields.PAGING)
-            .answers(PENDING_EVENTS, CommonFields.PAGE_METADATA)
+            .takes(optional(DeliveryFields.CONSUMER), CommonCommandFields.PAGING)
+            .answers(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
             .redis("XPENDING", -3, KeySpec.ONE)
-            .at(Route.get("/api/v1/streams/{room}/groups/{group}/pending"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/pending"));
     public static final CommandSpec XCLAIM = ON_GROUP.write(
                     "stream.xclaim", "Transfers pending deliveries to another consumer.")
             .needs(Permission.READ)
-            .redisOnly("XCLAIM", -6, KeySpec.ONE, CommandFlag.FAST)
+            .redisOnly("XCLAIM", -6, KeySpec.ONE, RedisCommandFlag.FAST)
             .countedAs("claim")
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec XAUTOCLAIM = ON_GROUP.write(
                     "stream.xautoclaim", "Transfers deliveries that have been pending for long to another consumer.")
             .needs(Permission.READ)
-            .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, CommandFlag.FAST)
+            .redisOnly("XAUTOCLAIM", -6, KeySpec.ONE, RedisCommandFlag.FAST)
             .countedAs("claim")
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec DEAD = ON_GROUP.read("stream.dead", "Lists the dead letters of a group.")
-            .takes(CommonFields.PAGING)
-            .answers(PENDING_EVENTS, CommonFields.PAGE_METADATA)
-            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
+            .takes(CommonCommandFields.PAGING)
+            .answers(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
     public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
             .takes(StreamDescriptors.OFFSET)
             .answers(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
-            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Delivers dead letters again.")
             .counts(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
             .answers(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
                     "stream.redrive_state", "Returns the progress of delivering dead letters again.")
             .answers(DeliveryFields.REDRIVE_STATE)
             .countedAs("redrive")
-            .at(Route.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STOP = ON_GROUP.write(
                     "stream.redrive_stop", "Stops delivering dead letters again.")
-            .answers(CommonFields.SUCCESS)
+            .answers(CommonCommandFields.SUCCESS)
             .retried(RetrySafety.FREELY)
             .countedAs("redrive")
-            .at(Route.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
+            .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
                     .status(204));
     public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
             .answers(DeliveryFields.PURGED)
-            .at(Route.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
 
     private SharedGroupDescriptors() {}
 }

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
@@ -13,8 +13,8 @@ import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -80,8 +80,8 @@ public final class SharedGroupService {
         if (createRoom) {
             StreamLimits.checkName(room.length());
         }
-        if (HeapLimit.isReached() && !exists(room, group)) {
-            throw HeapLimit.refusal();
+        if (RetainedHeapLimit.isReached() && !exists(room, group)) {
+            throw RetainedHeapLimit.refusal();
         }
         if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
             throw LimitHitCounter.GROUPS.refuses(new SynapException(
@@ -100,7 +100,7 @@ public final class SharedGroupService {
         }
     }
 
-    static @Nullable SharedConsumerGroup find(@Nullable RoomGroups groups, NativeRange group) {
+    static @Nullable SharedConsumerGroup find(@Nullable RoomConsumerGroups groups, NativeRange group) {
         return groups == null ? null : groups.find(group.address(), group.length());
     }
 
@@ -183,7 +183,8 @@ public final class SharedGroupService {
      *
      * @throws SynapException ROOM_NOT_FOUND
      */
-    public <T extends @Nullable Object> T inspectAll(NativeRange room, Function<@Nullable RoomGroups, T> reader) {
+    public <T extends @Nullable Object> T inspectAll(
+            NativeRange room, Function<@Nullable RoomConsumerGroups, T> reader) {
         StreamRoom found = access.openRoom(room.address(), room.length());
         try {
             if (found == null) {

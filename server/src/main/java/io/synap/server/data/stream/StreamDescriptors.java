@@ -1,7 +1,6 @@
 package io.synap.server.data.stream;
 
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.any;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.field;
@@ -13,21 +12,22 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
 import static io.synap.server.core.command.DeliveryFields.INTERNAL_NAMES;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.DeliveryFields;
 
 /** The commands and fields of rooms and their events. Immutable. */
@@ -135,7 +135,7 @@ public final class StreamDescriptors {
                     string("name_base64", "The field as base64, if it is not UTF-8."),
                     any("value", "Its value."),
                     string("value_base64", "The field as base64, if it is not UTF-8."),
-                    CommonFields.ENCODING));
+                    CommonCommandFields.ENCODING));
     public static final FieldSchema STORED_EVENT = type(
             "Event",
             APPENDED_EVENT,
@@ -152,7 +152,7 @@ public final class StreamDescriptors {
     private static final Field FOUND_EVENTS = array("data", FOUND_EVENT, "The events.");
     private static final FieldSchema EVENT_PAGE = type(
             "EventPage",
-            CommonFields.PAGE_LIMIT,
+            CommonCommandFields.PAGE_LIMIT,
             optional(
                     integer("next_offset", "Where the next page starts; null at the end of a reverse listing.")
                             .orNull(),
@@ -170,21 +170,21 @@ public final class StreamDescriptors {
             LAST_STREAM_ID,
             integer("bytes", "The size of the events."),
             integer("entries_added", "The number of events that were ever appended."),
-            CommonFields.CREATED_AT,
+            CommonCommandFields.CREATED_AT,
             integer("oldest_event_at", "The time of the oldest event.").orNull(),
             RETENTION,
             COMPACTION,
             optional(DeliveryFields.INTERNAL));
 
     // These routes have handlers of their own.
-    public static final Route PUBLISH_ROUTE = Route.post("/api/v1/streams/{room}/events")
+    public static final CommandRoute PUBLISH_ROUTE = CommandRoute.post("/api/v1/streams/{room}/events")
             .status(201)
             .about("Appends an event, or several in one step.")
             .reads(NEW_EVENT, optional(EVENTS))
             .answers(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 
-    public static final Route CONFIGURE_ROUTE =
-            Route.put("/api/v1/streams/{room}").answers(ROOM_INFO);
+    public static final CommandRoute CONFIGURE_ROUTE =
+            CommandRoute.put("/api/v1/streams/{room}").answers(ROOM_INFO);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
@@ -193,9 +193,9 @@ public final class StreamDescriptors {
             .takes(NEW_EVENT)
             .answers(APPENDED_EVENT, ROOM)
             .retried(RetrySafety.IN_SESSION)
-            .redis("XADD", -5, KeySpec.ONE, DENYOOM, CommandFlag.FAST)
+            .redis("XADD", -5, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST)
             .at(PUBLISH_ROUTE)
-            .at(Route.post("/stream/{room}/publish").compatible());
+            .at(CommandRoute.post("/stream/{room}/publish").compatible());
     public static final CommandSpec MPUBLISH = ON_ROOM.write(
                     "stream.mpublish", "Appends several events to a room in one step.")
             .takes(EVENTS)
@@ -204,39 +204,45 @@ public final class StreamDescriptors {
             .retried(RetrySafety.IN_SESSION);
     public static final CommandSpec XDEL = ON_ROOM.write("stream.xdel", "Removes events.")
             .takes(OFFSET)
-            .answers(CommonFields.SUCCESS)
-            .redis("XDEL", -3, KeySpec.ONE, CommandFlag.FAST)
+            .answers(CommonCommandFields.SUCCESS)
+            .redis("XDEL", -3, KeySpec.ONE, RedisCommandFlag.FAST)
             .countedAs("remove")
-            .at(Route.delete("/api/v1/streams/{room}/events/{offset}").status(204));
+            .at(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").status(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
                     KEPT_COUNT, KEPT_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
             .answers(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .countedAs("trim")
-            .at(Route.post("/api/v1/streams/{room}/trim"));
+            .at(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.read(
                     "stream.consume", "Returns the events of a room from an offset on, and can wait for them.")
-            .takes(optional(FROM_OFFSET, CommonFields.LIMIT, CommonFields.WAIT_MS))
+            .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
             .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
             .redis("SREAD", -4, KeySpec.ONE)
             .pathVariables(SUBSCRIBER)
             .with(CommandTrait.WAITS)
-            .at(Route.get("/stream/{room}/consume/{subscriber}").compatible());
+            .at(CommandRoute.get("/stream/{room}/consume/{subscriber}").compatible());
     public static final CommandSpec READ = ON_ROOM.read(
                     "stream.read", "Returns a page of a room's events, and can wait for them.")
-            .takes(optional(FROM, CommonFields.LIMIT, CommonFields.WAIT_MS, REVERSE, CORRELATION_ID, EVENT_CURSOR))
+            .takes(optional(
+                    FROM,
+                    CommonCommandFields.LIMIT,
+                    CommonCommandFields.WAIT_MS,
+                    REVERSE,
+                    CORRELATION_ID,
+                    EVENT_CURSOR))
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("consume")
             .with(CommandTrait.WAITS)
-            .at(Route.get("/api/v1/streams/{room}/events"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/events"));
     public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
             .takes(OFFSET)
             .answers(STORED_EVENT)
             .countedAs("consume")
-            .at(Route.get("/api/v1/streams/{room}/events/{offset}"));
+            .at(CommandRoute.get("/api/v1/streams/{room}/events/{offset}"));
     public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
-            .redisOnly("XLEN", 2, KeySpec.ONE, CommandFlag.FAST)
+            .redisOnly("XLEN", 2, KeySpec.ONE, RedisCommandFlag.FAST)
             .countedAs("length");
     public static final CommandSpec XRANGE = ON_ROOM.read("stream.xrange", "Returns the events between two ids.")
             .redisOnly("XRANGE", -4, KeySpec.ONE)
@@ -247,52 +253,55 @@ public final class StreamDescriptors {
             .countedAs("consume");
     public static final CommandSpec XREAD = ALL.read(
                     "stream.xread", "Returns the events after an id, and can wait for them.")
-            .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, CommandFlag.BLOCKING)
+            .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .countedAs("consume")
             .with(CommandTrait.WAITS);
     public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.");
     public static final CommandSpec UNSUBSCRIBE = ON_ROOM.read("stream.unsubscribe", "Ends a subscription to a room.")
-            .flagged(CommandFlag.LOADING)
+            .flagged(RedisCommandFlag.LOADING)
             .countedAs("subscribe");
     public static final CommandSpec CORRELATED = ALL.read(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
-            .takes(CORRELATION_ID, CommonFields.PAGING)
+            .takes(CORRELATION_ID, CommonCommandFields.PAGING)
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
-            .at(Route.get("/api/v1/events"));
+            .at(CommandRoute.get("/api/v1/events"));
     public static final CommandSpec DESCENDANTS = ALL.read(
                     "stream.descendants", "Returns the events that an event has caused.")
-            .takes(ID, CommonFields.PAGING)
+            .takes(ID, CommonCommandFields.PAGING)
             .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
-            .at(Route.get("/api/v1/events/{id}/descendants"));
+            .at(CommandRoute.get("/api/v1/events/{id}/descendants"));
     public static final CommandSpec CREATE_COMMAND = ON_ROOM.configure("stream.create", "Creates a room.")
             .takes(optional(RETENTION, COMPACTION))
-            .answers(CommonFields.SUCCESS, ROOM, CommonFields.CREATED)
+            .answers(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
-            .at(Route.post("/stream/{room}").compatible());
+            .at(CommandRoute.post("/stream/{room}").compatible());
     public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
                     "stream.get_or_create", "Creates a room, or changes its settings.")
             .variantOf(CREATE_COMMAND)
             .retried(RetrySafety.FREELY)
             .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
             .at(CONFIGURE_ROUTE)
-            .at(Route.put("/stream/{room}").compatible());
+            .at(CommandRoute.put("/stream/{room}").compatible());
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
-            .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, CommandFlag.FAST);
+            .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
     public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")
-            .answers(array("rooms", STRING, "The names of the rooms."), optional(INTERNAL_NAMES), CommonFields.COUNT)
-            .at(Route.get("/stream/list").compatible());
+            .answers(
+                    array("rooms", STRING, "The names of the rooms."),
+                    optional(INTERNAL_NAMES),
+                    CommonCommandFields.COUNT)
+            .at(CommandRoute.get("/stream/list").compatible());
     public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their figures.")
-            .takes(optional(CommonFields.PREFIX), CommonFields.PAGING)
+            .takes(optional(CommonCommandFields.PREFIX), CommonCommandFields.PAGING)
             .answers(pageOf(ROOM_INFO, "The rooms."))
             .countedAs("list")
-            .at(Route.get("/api/v1/streams"));
+            .at(CommandRoute.get("/api/v1/streams"));
     public static final CommandSpec INFO = ON_ROOM.read(
                     "stream.info", "Returns the settings and the figures of a room.")
             .answers(ROOM_INFO)
             .countedAs("stats")
-            .at(Route.get("/api/v1/streams/{room}"));
+            .at(CommandRoute.get("/api/v1/streams/{room}"));
     public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns figures about a room.")
             .answers(
                     NAME,
@@ -303,18 +312,18 @@ public final class StreamDescriptors {
                     integer("total_published", "The number of events that were ever appended."),
                     integer("total_consumed", "A figure of the published protocol."),
                     integer("dropped", "A figure of the published protocol."),
-                    CommonFields.CREATED_AT,
+                    CommonCommandFields.CREATED_AT,
                     GENERATION)
-            .at(Route.get("/stream/{room}/stats").compatible());
+            .at(CommandRoute.get("/stream/{room}/stats").compatible());
     public static final CommandSpec XINFO = ALL.other(
                     Permission.READ, "stream.xinfo", "Describes rooms, groups and consumers.")
             .redisOnly("XINFO", -2, KeySpec.AFTER_SUBCOMMAND)
             .countedAs("stats");
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
             .takes(optional(DeliveryFields.FORCE))
-            .answers(CommonFields.SUCCESS, DELETED)
-            .at(Route.delete("/api/v1/streams/{room}").status(204))
-            .at(Route.delete("/stream/{room}").compatible());
+            .answers(CommonCommandFields.SUCCESS, DELETED)
+            .at(CommandRoute.delete("/api/v1/streams/{room}").status(204))
+            .at(CommandRoute.delete("/stream/{room}").compatible());
 
     private StreamDescriptors() {}
 }

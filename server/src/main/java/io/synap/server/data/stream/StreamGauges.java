@@ -2,12 +2,12 @@ package io.synap.server.data.stream;
 
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.time.NodeClock;
@@ -100,7 +100,7 @@ public final class StreamGauges implements MetricSource {
         });
         Map<String, Integer> subscribers = new TreeMap<>();
         audience.forEach(
-                (name, count) -> subscribers.merge(roomLabels.apply(NameFormatter.of(name)), count, Integer::sum));
+                (name, count) -> subscribers.merge(roomLabels.apply(BinaryNameEscaper.of(name)), count, Integer::sum));
         families.gauge(
                 "stream_subscribers",
                 "Live subscriptions to a room.",
@@ -127,7 +127,7 @@ public final class StreamGauges implements MetricSource {
                     }
                     read++;
                     after = room.name();
-                    rooms.merge(roomLabels.apply(NameFormatter.of(room.name())), of(room), RoomStats::with);
+                    rooms.merge(roomLabels.apply(BinaryNameEscaper.of(room.name())), of(room), RoomStats::with);
                     addGroups(groups, room);
                 }
             } finally {
@@ -144,14 +144,14 @@ public final class StreamGauges implements MetricSource {
 
     /** The last entry holds the groups that are not shown by name. */
     private void addGroups(List<GroupStats> groups, StreamRoom room) {
-        RoomGroups all = room.groups();
+        RoomConsumerGroups all = room.groups();
         if (all == null) {
             return;
         }
         for (SharedConsumerGroup each : all.all()) {
             GroupStats one = new GroupStats(
-                    NameFormatter.of(each.name()),
-                    NameFormatter.of(room.name()),
+                    BinaryNameEscaper.of(each.name()),
+                    BinaryNameEscaper.of(room.name()),
                     each.consumerLag(),
                     each.pendingCount(),
                     each.deadCount());

@@ -4,8 +4,8 @@ import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
      * @throws SynapException LIMIT_REACHED
      */
     public void ensureRoom(StorageEngine engine) {
-        HeapLimit.check();
+        RetainedHeapLimit.check();
         long rooms = 0;
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             rooms += engine.shard(i).streams().roomCount();

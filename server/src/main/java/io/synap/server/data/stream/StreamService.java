@@ -1,22 +1,22 @@
 package io.synap.server.data.stream;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.StreamCodec;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.operation.StreamOperationCodec;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.List;
 import java.util.function.LongConsumer;
@@ -139,7 +139,7 @@ public final class StreamService {
 
     /** Lets the append trim the room as {@link #trim} does; to be called before the first event is added. */
     public StreamService trimming(Trim trim) {
-        StreamCodec.writeTrim(checked(trim), writer);
+        StreamOperationCodec.writeTrim(checked(trim), writer);
         trims = true;
         return this;
     }
@@ -183,10 +183,10 @@ public final class StreamService {
 
     /** Adds a field to the last event. */
     public StreamService field(long name, int nameLength, long value, int valueLength) {
-        return field(EventFields.codeOf(name, nameLength), name, nameLength, value, valueLength);
+        return field(StreamEventFieldFormat.codeOf(name, nameLength), name, nameLength, value, valueLength);
     }
 
-    /** Adds a field with a predefined name to the last event, see {@link EventFields}. */
+    /** Adds a field with a predefined name to the last event, see {@link StreamEventFieldFormat}. */
     public StreamService field(int code, NativeRange value) {
         return field(code, 0, 0, value.address(), value.length());
     }
@@ -217,7 +217,7 @@ public final class StreamService {
      *
      * <p>Rejected with ROOM_NOT_FOUND, EVENT_ID_ZERO, EVENT_ID_TOO_SMALL or EVENT_IDS_EXHAUSTED.
      */
-    public OperationOutcome append(ValueSink sink) {
+    public OperationOutcome append(OperationResultSink sink) {
         long operation = endAppend();
         OperationOutcome outcome = access.write(operation, sink);
         if (outcome.applied()) {
@@ -278,7 +278,7 @@ public final class StreamService {
     }
 
     private OperationOutcome execute(StreamOperation operation) {
-        return access.write(StreamCodec.write(operation, writer), ShardAccessor.noSink());
+        return access.write(StreamOperationCodec.write(operation, writer), ShardAccessor.noSink());
     }
 
     /** Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}. */

@@ -9,8 +9,8 @@ import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperation.Strategy;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.List;
@@ -53,8 +53,8 @@ public final class ExclusiveGroupService {
             long sessionTimeoutMillis) {
         TopicShardLookup.checkName(group, "a group's name");
         checkSession(sessionTimeoutMillis);
-        if (HeapLimit.isReached() && find(group) == null) {
-            throw HeapLimit.refusal();
+        if (RetainedHeapLimit.isReached() && find(group) == null) {
+            throw RetainedHeapLimit.refusal();
         }
         if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
             throw LimitHitCounter.GROUPS.refuses(new SynapException(
@@ -122,8 +122,8 @@ public final class ExclusiveGroupService {
                     ErrorCode.LIMIT_REACHED,
                     "the group has " + limits.membersMax() + " members (limits.group_members_max)"));
         }
-        if (state.members().size() >= HeapLimit.CONSUMERS_MIN && state.member(member) == null) {
-            HeapLimit.check();
+        if (state.members().size() >= RetainedHeapLimit.CONSUMERS_MIN && state.member(member) == null) {
+            RetainedHeapLimit.check();
         }
         return shards.execute(new TopicOperation.Join(group, member, sessionTimeoutMillis, generation));
     }
@@ -180,7 +180,7 @@ public final class ExclusiveGroupService {
             throw TopicShardLookup.invalid("there are no offsets");
         }
         for (PartitionOffset each : offsets) {
-            PartitionState partition = partition(group, each.partition());
+            PartitionStats partition = partition(group, each.partition());
             if (each.offset() < 0 || each.offset() > partition.nextOffset()) {
                 throw new SynapException(
                         ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -215,7 +215,7 @@ public final class ExclusiveGroupService {
     }
 
     /** @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted */
-    public PartitionState partition(ExclusiveGroupState group, int partition) {
+    public PartitionStats partition(ExclusiveGroupState group, int partition) {
         if (partition < 0 || partition >= group.partitions()) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
         }
@@ -223,7 +223,7 @@ public final class ExclusiveGroupService {
     }
 
     /** A partition of the group's source; null when its room was deleted. */
-    public @Nullable PartitionState findPartition(ExclusiveGroupState group, int partition) {
+    public @Nullable PartitionStats findPartition(ExclusiveGroupState group, int partition) {
         return shards.room(roomOf(group, partition));
     }
 

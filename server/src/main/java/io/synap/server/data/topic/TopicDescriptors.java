@@ -1,8 +1,11 @@
 package io.synap.server.data.topic;
 
-import static io.synap.protocol.command.CommonFields.CREATED_AT;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
-import static io.synap.protocol.command.CommonFields.pageOf;
+import static io.synap.protocol.command.CommandRoute.delete;
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommonCommandFields.CREATED_AT;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
+import static io.synap.protocol.command.CommonCommandFields.pageOf;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.integer;
@@ -12,9 +15,6 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.STRING;
-import static io.synap.protocol.command.Route.delete;
-import static io.synap.protocol.command.Route.get;
-import static io.synap.protocol.command.Route.post;
 import static io.synap.server.data.stream.SharedGroupDescriptors.COMMITTED_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.END_OFFSET;
 import static io.synap.server.data.stream.SharedGroupDescriptors.FIRST_OFFSET;
@@ -35,17 +35,17 @@ import static io.synap.server.data.stream.StreamDescriptors.RETENTION;
 import static io.synap.server.data.stream.StreamDescriptors.ROOM;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDescriptors;
 
@@ -101,19 +101,19 @@ public final class TopicDescriptors {
             type("GroupSummary", GROUP_ID, optional(TOPIC, ROOM), STRATEGY, GENERATION, MEMBER_COUNT, PARTITION_COUNT);
 
     // These routes have handlers of their own.
-    public static final Route PUBLISH_ROUTE =
+    public static final CommandRoute PUBLISH_ROUTE =
             post("/api/v1/topics/{topic}/events").status(201);
 
-    public static final Route CONSUME_ROUTE = get("/api/v1/topics/{topic}/partitions/{partition}/events");
+    public static final CommandRoute CONSUME_ROUTE = get("/api/v1/topics/{topic}/partitions/{partition}/events");
 
-    public static final Route TOPICS_ROUTE = get("/api/v1/topics")
+    public static final CommandRoute TOPICS_ROUTE = get("/api/v1/topics")
             .about("Lists topics with their number of partitions.")
-            .query(CommonFields.PAGING)
+            .query(CommonCommandFields.PAGING)
             .answers(pageOf(TOPIC_SUMMARY, "The topics."));
 
-    public static final Route GROUPS_ROUTE = get("/api/v1/consumer-groups")
+    public static final CommandRoute GROUPS_ROUTE = get("/api/v1/consumer-groups")
             .about("Lists exclusive groups with their figures.")
-            .query(CommonFields.PAGING)
+            .query(CommonCommandFields.PAGING)
             .answers(pageOf(GROUP_SUMMARY, "The groups."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.TOPIC);
@@ -147,8 +147,15 @@ public final class TopicDescriptors {
             .at(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
                     "topic.consume", "Returns the events of a partition, and can wait for them.")
-            .takes(PARTITION_ID, optional(StreamDescriptors.FROM_OFFSET, CommonFields.LIMIT, CommonFields.WAIT_MS))
-            .answers(TOPIC, PARTITION_ID, array("events", TOPIC_EVENT, "The events."), NEXT_OFFSET, CommonFields.COUNT)
+            .takes(
+                    PARTITION_ID,
+                    optional(StreamDescriptors.FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
+            .answers(
+                    TOPIC,
+                    PARTITION_ID,
+                    array("events", TOPIC_EVENT, "The events."),
+                    NEXT_OFFSET,
+                    CommonCommandFields.COUNT)
             .with(CommandTrait.WAITS)
             .at(CONSUME_ROUTE)
             .at(post("/topics/{topic}/partitions/{partition}/consume").compatible());
@@ -156,15 +163,18 @@ public final class TopicDescriptors {
             ON_TOPIC.read("topic.subscribe", "Subscribes to the events of a partition.");
     public static final CommandSpec TOPIC_UNSUBSCRIBE = ON_TOPIC.read(
                     "topic.unsubscribe", "Ends a subscription to a partition.")
-            .flagged(CommandFlag.LOADING);
+            .flagged(RedisCommandFlag.LOADING);
     public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
                     "topic.stats", "Returns the settings and the figures of a topic.")
             .answers(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
             .at(get("/api/v1/topics/{topic}"))
             .at(get("/topics/{topic}/stats").compatible());
     public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
-            .takes(optional(CommonFields.CURSOR))
-            .answers(array("topics", STRING, "The names of the topics."), CommonFields.COUNT, CommonFields.NEXT_CURSOR)
+            .takes(optional(CommonCommandFields.CURSOR))
+            .answers(
+                    array("topics", STRING, "The names of the topics."),
+                    CommonCommandFields.COUNT,
+                    CommonCommandFields.NEXT_CURSOR)
             .at(TOPICS_ROUTE)
             .at(get("/topics").compatible());
     public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
@@ -250,8 +260,11 @@ public final class TopicDescriptors {
             .at(get("/api/v1/consumer-groups/{group}"))
             .at(get("/consumer-groups/{group}/stats").compatible());
     public static final CommandSpec GROUP_LIST = GROUPS.read("group.list", "Lists groups.")
-            .takes(optional(CommonFields.CURSOR))
-            .answers(array("groups", STRING, "The names of the groups."), CommonFields.COUNT, CommonFields.NEXT_CURSOR)
+            .takes(optional(CommonCommandFields.CURSOR))
+            .answers(
+                    array("groups", STRING, "The names of the groups."),
+                    CommonCommandFields.COUNT,
+                    CommonCommandFields.NEXT_CURSOR)
             .at(GROUPS_ROUTE)
             .at(get("/consumer-groups").compatible());
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(

@@ -2,8 +2,8 @@ package io.synap.server.data.topic;
 
 import io.synap.engine.topic.ExclusiveGroupState;
 import io.synap.engine.topic.TopicState;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.server.core.node.DataNode;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Metrics of topics and exclusive groups. Called by one scraping thread at a time. */
-final class TopicGaugeReader implements TopicGauges {
+final class TopicGaugeReader implements TopicGaugeSource {
     private static final int PAGE = 256;
 
     private final DataNode node;
@@ -43,13 +43,13 @@ final class TopicGaugeReader implements TopicGauges {
     @Override
     public void groups(Consumer<Group> action) {
         ExclusiveGroupService groups = commands().groups();
-        Map<Bytes, List<@Nullable PartitionState>> topics = new HashMap<>();
+        Map<Bytes, List<@Nullable PartitionStats>> topics = new HashMap<>();
         each(after -> groups.names(after, PAGE), name -> {
             ExclusiveGroupState group = groups.find(name);
             if (group != null) {
                 action.accept(new Group(
-                        NameFormatter.of(name),
-                        NameFormatter.of(group.sourceName()),
+                        BinaryNameEscaper.of(name),
+                        BinaryNameEscaper.of(group.sourceName()),
                         group.members().size(),
                         lag(
                                 group,
@@ -61,8 +61,8 @@ final class TopicGaugeReader implements TopicGauges {
         });
     }
 
-    private static List<@Nullable PartitionState> partitions(ExclusiveGroupService groups, ExclusiveGroupState group) {
-        List<@Nullable PartitionState> partitions = new ArrayList<>();
+    private static List<@Nullable PartitionStats> partitions(ExclusiveGroupService groups, ExclusiveGroupState group) {
+        List<@Nullable PartitionStats> partitions = new ArrayList<>();
         for (int partition = 0; partition < group.partitions(); partition++) {
             partitions.add(groups.findPartition(group, partition));
         }
@@ -70,10 +70,10 @@ final class TopicGaugeReader implements TopicGauges {
     }
 
     /** @param partitions shared by the groups of a topic, which can have been created again meanwhile */
-    private static long lag(ExclusiveGroupState group, List<@Nullable PartitionState> partitions) {
+    private static long lag(ExclusiveGroupState group, List<@Nullable PartitionStats> partitions) {
         long lag = 0;
         for (int partition = 0; partition < Math.min(group.partitions(), partitions.size()); partition++) {
-            PartitionState state = partitions.get(partition);
+            PartitionStats state = partitions.get(partition);
             lag += state == null ? 0 : state.lag(group.committed().get(partition));
         }
         return lag;
@@ -86,10 +86,10 @@ final class TopicGaugeReader implements TopicGauges {
             TopicState topic = commands.findTopicByName(name);
             int partitions = topic == null ? 0 : topic.partitions();
             for (int partition = 0; partition < partitions; partition++) {
-                PartitionState state = commands.find(TopicService.room(name, partition));
+                PartitionStats state = commands.find(TopicService.room(name, partition));
                 if (state != null) {
                     action.accept(new Partition(
-                            NameFormatter.of(name), partition, state.events(), state.bytes(), state.nextOffset()));
+                            BinaryNameEscaper.of(name), partition, state.events(), state.bytes(), state.nextOffset()));
                 }
             }
         });

@@ -17,14 +17,14 @@ public final class TopicMetrics implements MetricSource {
 
     private static final String OTHER = "other";
 
-    private final TopicGauges gauges;
+    private final TopicGaugeSource gauges;
     private final int seriesMax;
 
     public TopicMetrics(DataNode node, int seriesMax) {
         this(new TopicGaugeReader(node), seriesMax);
     }
 
-    TopicMetrics(TopicGauges gauges, int seriesMax) {
+    TopicMetrics(TopicGaugeSource gauges, int seriesMax) {
         this.gauges = gauges;
         this.seriesMax = seriesMax;
     }

@@ -15,8 +15,8 @@ import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.TopicOperation;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.protocol.operation.TopicOperation.Source;
-import io.synap.server.core.limit.HeapLimit;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
@@ -93,7 +93,7 @@ public final class TopicService {
                     "a topic has 1 to " + limits.partitionsMax() + " partitions (limits.partitions_max)");
         }
         if (shards.topic(topic) == null) {
-            HeapLimit.check();
+            RetainedHeapLimit.check();
         }
         if (shards.count(shard -> shard.streams().roomCount()) + partitions > limits.roomsMax()) {
             throw LimitHitCounter.ROOMS.refuses(new SynapException(
@@ -315,12 +315,12 @@ public final class TopicService {
      *
      * @throws SynapException TOPIC_NOT_FOUND; PARTITION_NOT_FOUND also when its room was deleted as such
      */
-    public PartitionState partition(Bytes topic, int partition) {
+    public PartitionStats partition(Bytes topic, int partition) {
         return partition(topic(topic), partition);
     }
 
     /** @throws SynapException PARTITION_NOT_FOUND, also when the partition's room was deleted */
-    public PartitionState partition(TopicState topic, int partition) {
+    public PartitionStats partition(TopicState topic, int partition) {
         if (partition < 0 || partition >= topic.partitions()) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
         }
@@ -383,7 +383,7 @@ public final class TopicService {
         return offsets;
     }
 
-    public @Nullable PartitionState find(Bytes room) {
+    public @Nullable PartitionStats find(Bytes room) {
         return shards.room(room);
     }
 

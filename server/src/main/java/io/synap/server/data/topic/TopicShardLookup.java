@@ -10,8 +10,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.TopicCodec;
 import io.synap.protocol.operation.TopicOperation;
+import io.synap.protocol.operation.TopicOperationCodec;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
@@ -59,19 +59,19 @@ final class TopicShardLookup {
     }
 
     @Nullable
-    PartitionState room(Bytes room) {
+    PartitionStats room(Bytes room) {
         Shard shard = access.open(set(room), name.length());
         try {
             StreamRoom found = shard.streams().find(name.address(), name.length());
-            return found == null ? null : PartitionState.of(found);
+            return found == null ? null : PartitionStats.of(found);
         } finally {
             access.close();
         }
     }
 
     /** @throws SynapException PARTITION_NOT_FOUND */
-    PartitionState partition(Bytes room) {
-        PartitionState state = room(room);
+    PartitionStats partition(Bytes room) {
+        PartitionStats state = room(room);
         if (state == null) {
             throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
         }
@@ -116,7 +116,7 @@ final class TopicShardLookup {
      * @throws SynapException when the operation is rejected
      */
     long execute(TopicOperation operation) {
-        OperationOutcome outcome = access.write(TopicCodec.encode(operation, writer), ShardAccessor.noSink());
+        OperationOutcome outcome = access.write(TopicOperationCodec.encode(operation, writer), ShardAccessor.noSink());
         OperationOutcomes.checked(outcome);
         return outcome.number();
     }

@@ -8,8 +8,8 @@ import io.synap.logs.analysis.report.AnalysisStatusEvent;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.ResultEncoder;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Forwards the notices about analyses that a client may read. It is the sink of a subscription to their room, which
  * reads as fast as the client receives. Confined to its event loop.
  */
-final class AnalysisProgressSubscription implements LiveSubscription {
+final class AnalysisProgressSubscription implements SubscriptionHandle {
     /** The room exists from the first analysis on. */
     private static final long ROOM_PAUSE_MILLIS = 250;
 
@@ -52,9 +52,9 @@ final class AnalysisProgressSubscription implements LiveSubscription {
     private final ClientIdentity identity;
     private final @Nullable String project;
     private final @Nullable AnalysisId id;
-    private final Function<SubscriptionSink, LiveSubscription> room;
+    private final Function<SubscriptionSink, SubscriptionHandle> room;
 
-    private @Nullable LiveSubscription notices;
+    private @Nullable SubscriptionHandle notices;
     /** The end of the one analysis as the store has it, until it is sent. */
     private @Nullable AnalysisStatusEvent storedEnd;
 
@@ -68,7 +68,7 @@ final class AnalysisProgressSubscription implements LiveSubscription {
             ClientIdentity identity,
             @Nullable String project,
             @Nullable AnalysisId id,
-            Function<SubscriptionSink, LiveSubscription> room) {
+            Function<SubscriptionSink, SubscriptionHandle> room) {
         this.sink = sink;
         this.identity = identity;
         this.project = project;

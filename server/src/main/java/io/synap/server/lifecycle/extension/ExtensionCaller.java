@@ -13,7 +13,7 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,7 +28,7 @@ public record ExtensionCaller(
         String address,
         OperationRequester by,
         String subject,
-        CompletionPublisher.Reports reports,
+        CompletionEventPublisher.Reports reports,
         AuditLog events,
         ShardAccessor access,
         AtomicBoolean gone)
@@ -128,10 +128,10 @@ public record ExtensionCaller(
         return new CompletionNotifier.Recipient(by.requestId(), by.userId(), by.hasRequestRoom());
     }
 
-    public static CompletionNotifier over(CompletionPublisher.Reports reports) {
+    public static CompletionNotifier over(CompletionEventPublisher.Reports reports) {
         return (to, subject, type, succeeded, data) -> reports.ended(
                 new OperationRequester(to.requestId(), to.userId(), to.hasRequestRoom()),
-                new CompletionPublisher.Subject(type, type.equals("job") ? type : "project", subject),
+                new CompletionEventPublisher.Subject(type, type.equals("job") ? type : "project", subject),
                 data,
                 succeeded ? null : String.valueOf(data.getOrDefault("error", "it failed")));
     }

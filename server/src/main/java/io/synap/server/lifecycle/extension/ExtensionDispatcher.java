@@ -6,15 +6,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.LogAnalysisDescriptors;
 import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
@@ -24,7 +24,7 @@ import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.data.completion.CompletionPublisher;
+import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Map;
@@ -44,11 +44,11 @@ public final class ExtensionDispatcher {
     private static final Set<CommandSpec> SUBSCRIPTIONS = Set.of(
             LogSearchDescriptors.SUBSCRIBE,
             LogSearchDescriptors.UNSUBSCRIBE,
-            AnalysisDescriptors.SUBSCRIBE_ANALYSES,
+            LogAnalysisDescriptors.SUBSCRIBE_ANALYSES,
             RequestMetricDescriptors.SUBSCRIBE);
 
     private final ExtensionHost service;
-    private final CompletionPublisher.Reports reports;
+    private final CompletionEventPublisher.Reports reports;
     private final ShardAccessor access;
     private final CommandLimits limits;
     private final PerConnectionSequencer order = new PerConnectionSequencer();
@@ -61,7 +61,7 @@ public final class ExtensionDispatcher {
     /** Adds the named commands to the registry. */
     public ExtensionDispatcher(
             ExtensionHost service,
-            CompletionPublisher.Reports reports,
+            CompletionEventPublisher.Reports reports,
             ShardAccessor access,
             CommandLimits limits,
             CommandRegistry commands) {
@@ -150,7 +150,7 @@ public final class ExtensionDispatcher {
         ExtensionCaller caller = caller(command, call, arguments);
         access.ensureServed(1L << ExtensionHost.SHARD);
         InputStream body = content.body().get();
-        RequestHeapReservation heap = service.newHeap();
+        ExtensionHeapReservation heap = service.newHeap();
         // A WebSocket has flow control, and runs one command at a time.
         if (command.permission() == Permission.WRITE && !call.isLive()) {
             heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
@@ -164,7 +164,7 @@ public final class ExtensionDispatcher {
             }
             answer.accept(result);
         });
-        if (command.waits() || command.has(CommandFlag.NO_AUTH)) {
+        if (command.waits() || command.has(RedisCommandFlag.NO_AUTH)) {
             call.onDisconnect(() -> caller.gone().set(true));
         }
     }
@@ -201,7 +201,7 @@ public final class ExtensionDispatcher {
         if (arguments.hasNonNull(PROJECT) && !project.isTextual()) {
             throw JsonObjectReader.invalid("field 'project' must be a string");
         }
-        boolean isPublic = command.has(CommandFlag.NO_AUTH);
+        boolean isPublic = command.has(RedisCommandFlag.NO_AUTH);
         // An export only reads, but its end is reported.
         boolean reportsEnd = command.writes() || command.has(CommandTrait.STREAMS);
         OperationRequester by = reportsEnd && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;

@@ -7,12 +7,12 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
-import io.synap.extension.storage.StorageTrait;
-import io.synap.logs.LogAnalysis;
+import io.synap.logs.LogAnalysisService;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
-import io.synap.logs.descriptor.AnalysisDescriptors;
+import io.synap.logs.descriptor.LogAnalysisDescriptors;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
 import io.synap.logs.export.share.ShareLinkCommands;
 import io.synap.logs.query.tail.LiveTailService;
@@ -20,7 +20,7 @@ import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.descriptor.RequestMetricDescriptors;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
@@ -28,7 +28,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.config.LogsConfig;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.LogsMemoryBudget;
+import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.value.NativeByteString;
@@ -69,9 +69,9 @@ public final class ExtensionHost implements AutoCloseable {
     private final Supplier<ServerMetricSource> serverMetrics;
     private final Supplier<SynapClient> clients;
     private final LogAnalysisCounters counters;
-    private final HandlerThreadPools pools;
-    private final @Nullable AccessRecordWriter accessRecords;
-    private final Semaphore pollerPermits = new Semaphore(SubscriptionPoller.SUBSCRIPTIONS_MAX);
+    private final ExtensionThreadPools pools;
+    private final @Nullable HttpAccessLogWriter accessRecords;
+    private final Semaphore pollerPermits = new Semaphore(ExtensionSubscriptionPoller.SUBSCRIPTIONS_MAX);
 
     /** Null if the extensions are switched off. */
     private final @Nullable LiveTailService tails;
@@ -108,15 +108,15 @@ public final class ExtensionHost implements AutoCloseable {
         this.counters = dependencies.get(LogAnalysisCounters.class);
         this.serverMetrics = serverMetrics;
         this.clients = clients;
-        this.pools = new HandlerThreadPools(config.uploadsMax(), heapBytesMax);
-        LogsMemoryBudget budget = node.budget().logs();
+        this.pools = new ExtensionThreadPools(config.uploadsMax(), heapBytesMax);
+        ExtensionMemoryBudget budget = node.budget().logs();
         counters.storedBytes = () -> budget.usedBytes(node);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
         this.tails = enabled ? new LiveTailService(() -> analysis().store()) : null;
         ApiMonitorSettings monitor = enabled ? dependencies.get(ApiMonitorSettings.class) : null;
         this.accessRecords = monitor != null && !monitor.paths().isEmpty()
-                ? new AccessRecordWriter(this, monitor, dependencies.get(RequestCounters.class), node.clock())
+                ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node.clock())
                 : null;
         changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
         changes.allowCoreThreadTimeOut(true);
@@ -175,7 +175,8 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     private boolean hasData() {
-        return ExtensionRegistry.namesWith(StorageTrait.ACTIVATES).stream().anyMatch(this::hasRoom);
+        return ExtensionRegistry.namesWith(ExtensionStorageFlag.ACTIVATES).stream()
+                .anyMatch(this::hasRoom);
     }
 
     private boolean hasRoom(String room) {
@@ -228,8 +229,8 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /** As {@link #runtime}, for the service of log analysis. */
-    public LogAnalysis analysis() {
-        return runtime().get(LogAnalysis.class);
+    public LogAnalysisService analysis() {
+        return runtime().get(LogAnalysisService.class);
     }
 
     AuditLog audit() {
@@ -268,15 +269,15 @@ public final class ExtensionHost implements AutoCloseable {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request)));
     }
 
-    RequestHeapReservation newHeap() {
-        return new RequestHeapReservation(counters, heapBytesMax);
+    ExtensionHeapReservation newHeap() {
+        return new ExtensionHeapReservation(counters, heapBytesMax);
     }
 
     boolean isStarving(CommandSpec command) {
         return pools.isStarving(command);
     }
 
-    /** One permit for each {@link SubscriptionPoller}. */
+    /** One permit for each {@link ExtensionSubscriptionPoller}. */
     Semaphore pollerPermits() {
         return pollerPermits;
     }
@@ -292,7 +293,7 @@ public final class ExtensionHost implements AutoCloseable {
     /** The final status; empty if it has not ended. */
     CompletableFuture<Optional<AnalysisStatusEvent>> endOf(AnalysisId id) {
         return pools.run(
-                AnalysisDescriptors.GET_ANALYSIS,
+                LogAnalysisDescriptors.GET_ANALYSIS,
                 id.project(),
                 () -> analysis().analyses().endOf(id));
     }
@@ -322,12 +323,12 @@ public final class ExtensionHost implements AutoCloseable {
         changes.execute(this::closeRuntime);
         changes.shutdown();
         // Without a majority or a disk its calls would wait until their deadline; closing the client ends them.
-        boolean hasEnded = HandlerThreadPools.awaitEnd(changes, WORKER_END);
+        boolean hasEnded = ExtensionThreadPools.awaitEnd(changes, WORKER_END);
         SynapClient own = client;
         if (own != null) {
             own.close();
         }
-        if (!hasEnded && !HandlerThreadPools.awaitEnd(changes, WORKER_END)) {
+        if (!hasEnded && !ExtensionThreadPools.awaitEnd(changes, WORKER_END)) {
             LOG.warn("log analysis has not stopped in time");
         }
     }

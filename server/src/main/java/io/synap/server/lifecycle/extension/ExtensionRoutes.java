@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.extension.ExtensionRegistry;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.ResponseBodyStream;
 import io.synap.server.transport.http.RestCommandCall;
@@ -60,9 +60,9 @@ public final class ExtensionRoutes {
         this.calls = calls;
     }
 
-    public void addTo(HttpRoutes routes) {
+    public void addTo(HttpRouteBinder routes) {
         for (CommandSpec command : ExtensionRegistry.commands()) {
-            for (Route route : command.routes()) {
+            for (CommandRoute route : command.routes()) {
                 List<String> variables = route.variables();
                 routes.add(route, exchange -> execute(command, variables, exchange));
             }
@@ -73,7 +73,7 @@ public final class ExtensionRoutes {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         exchange.query().forEach(arguments::put);
         arguments.remove(DurabilityRequirement.NAMES).remove(QueryString.STALE);
-        if (exchange.route().body() == Route.Body.JSON) {
+        if (exchange.route().body() == CommandRoute.Body.JSON) {
             arguments.setAll(
                     ExtensionDispatcher.copy(exchange.fields(), exchange.route().request()));
         }
@@ -92,10 +92,10 @@ public final class ExtensionRoutes {
     }
 
     private static InputStream body(HttpServerExchange exchange, RestCommandCall call) {
-        if (exchange.route().body() == Route.Body.STREAM) {
+        if (exchange.route().body() == CommandRoute.Body.STREAM) {
             return call.bodyStream();
         }
-        return exchange.route().body() == Route.Body.BYTES
+        return exchange.route().body() == CommandRoute.Body.BYTES
                 ? new WholeBody(exchange.body())
                 : InputStream.nullInputStream();
     }

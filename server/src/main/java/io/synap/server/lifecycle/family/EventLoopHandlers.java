@@ -6,7 +6,7 @@ import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.room.StreamHandlerRegistry;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,14 +21,14 @@ public final class EventLoopHandlers {
     final List<SubscriptionRoute> subscriptions = new ArrayList<>();
 
     /** Each adds handlers that need the HTTP exchange. They run only on a loop that serves HTTP. */
-    final List<Consumer<HttpRoutes>> httpHandlers = new ArrayList<>();
+    final List<Consumer<HttpRouteBinder>> httpHandlers = new ArrayList<>();
 
     /** Set by {@link ServerFeature#STREAMS} for the features that subscribe to rooms. */
     @Nullable
     StreamHandlerRegistry streams;
 
     /** Adds all commands to the executor's registry. */
-    public EventLoopHandlers(CommandExecutor executor, CommandServices services, CommandMetricsRecorder metrics) {
+    public EventLoopHandlers(CommandExecutor executor, HandlerDependencies services, CommandMetricsRecorder metrics) {
         this.executor = executor;
         this.access = executor.access();
         this.registry = executor.commands();
@@ -38,8 +38,8 @@ public final class EventLoopHandlers {
         }
     }
 
-    public HttpRoutes routes() {
-        HttpRoutes routes = new HttpRoutes(registry, subscriptions);
+    public HttpRouteBinder routes() {
+        HttpRouteBinder routes = new HttpRouteBinder(registry, subscriptions);
         httpHandlers.forEach(each -> each.accept(routes));
         return routes;
     }

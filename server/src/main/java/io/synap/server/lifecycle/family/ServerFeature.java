@@ -3,14 +3,14 @@ package io.synap.server.lifecycle.family;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.account.AccountDescriptors;
-import io.synap.server.core.account.AccountHandlers;
-import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.AccountHandlerRegistry;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.account.ConnectionLoginHandler;
 import io.synap.server.core.admin.ClusterDescriptors;
 import io.synap.server.core.admin.PerformanceDescriptors;
 import io.synap.server.core.admin.PerformanceHandlers;
-import io.synap.server.core.admin.ServerDescriptors;
-import io.synap.server.core.admin.SystemHandlers;
+import io.synap.server.core.admin.ServerAdminHandlers;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.SubscriptionDescriptors;
 import io.synap.server.core.dispatch.SubscriptionHandlers;
@@ -19,10 +19,10 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.HashDescriptors;
 import io.synap.server.data.collection.ListDescriptors;
-import io.synap.server.data.collection.RespCollectionCommands;
+import io.synap.server.data.collection.RespCollectionFamily;
 import io.synap.server.data.collection.SetDescriptors;
 import io.synap.server.data.collection.bits.BitmapDescriptors;
-import io.synap.server.data.collection.bits.RespBitmapCommands;
+import io.synap.server.data.collection.bits.RespBitmapFamily;
 import io.synap.server.data.collection.json.CollectionDescriptors;
 import io.synap.server.data.collection.json.CollectionHandlerRegistry;
 import io.synap.server.data.collection.sorted.GeoDescriptors;
@@ -57,12 +57,12 @@ import io.synap.server.data.stream.room.StreamHandlerRegistry;
 import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import io.synap.server.data.topic.json.TopicHandlerRegistry;
-import io.synap.server.lifecycle.extension.AnalysisProgressSource;
+import io.synap.server.lifecycle.extension.AnalysisSubscriptionSource;
+import io.synap.server.lifecycle.extension.ApiStatsSubscriptionSource;
 import io.synap.server.lifecycle.extension.ExtensionDispatcher;
 import io.synap.server.lifecycle.extension.ExtensionHost;
 import io.synap.server.lifecycle.extension.ExtensionRoutes;
-import io.synap.server.lifecycle.extension.LogTailSource;
-import io.synap.server.lifecycle.extension.WindowSubscriptionSource;
+import io.synap.server.lifecycle.extension.LiveTailSubscriptionSource;
 import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.endpoint.PerformanceRoutes;
 import io.synap.server.transport.http.endpoint.SystemRoutes;
@@ -79,7 +79,7 @@ import java.util.stream.Stream;
 public enum ServerFeature {
     KEYS(KvValueDescriptors.ALL, KeyDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             DataNode node = services.node();
             KvHandlerRegistry kv = new KvHandlerRegistry(
                     new KvService(loop.access),
@@ -107,7 +107,7 @@ public enum ServerFeature {
             BitmapDescriptors.ALL,
             ScriptDescriptors.ALL)) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             CollectionHandlerRegistry collections =
                     new CollectionHandlerRegistry(loop.executor, services.limits(), services.collections());
             loop.httpHandlers.add(collections::register);
@@ -117,16 +117,16 @@ public enum ServerFeature {
         void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
             RespCommandTable resumable = loop.commands().resumable();
             CollectionAccessor keys = new CollectionAccessor(loop.node().newRandom());
-            RespCollectionCommands.register(resumable, keys);
+            RespCollectionFamily.register(resumable, keys);
             RespSortedSetCommands.register(resumable, keys);
-            RespBitmapCommands.register(resumable);
+            RespBitmapFamily.register(resumable);
             RespScriptFamily.register(loop, services.scripts());
         }
     },
     /** Rooms, topics, their consumer groups, and presence. */
     STREAMS(StreamDescriptors.ALL, SharedGroupDescriptors.ALL, TopicDescriptors.ALL, PresenceDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             DataNode node = services.node();
             StreamService rooms = new StreamService(
                             loop.access, services.streams().eventBytesMax())
@@ -164,7 +164,7 @@ public enum ServerFeature {
     },
     QUEUES(QueueDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             QueueHandlerRegistry queues = new QueueHandlerRegistry(
                     loop.access, services.queues(), services.limits(), services.redrives(), loop.registry);
             loop.subscriptions.addAll(queues.livePaths());
@@ -178,7 +178,7 @@ public enum ServerFeature {
     /** Their RESP handlers are created with those of {@link #STREAMS}, because both serve SPUBLISH. */
     CHANNELS(PubSubDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             // So that what is published here goes to other loops in batches, before any client here has subscribed too.
             var _ = services.pubSub().loop(loop.executor.timers());
             PubSubHandlerRegistry channels = new PubSubHandlerRegistry(
@@ -192,7 +192,7 @@ public enum ServerFeature {
     },
     CHANGE_FEED(ChangeFeedDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             ChangeFeedHandlerRegistry feed =
                     new ChangeFeedHandlerRegistry(services.changes(), loop.access, services.limits(), loop.registry);
             loop.subscriptions.addAll(feed.livePaths());
@@ -201,18 +201,18 @@ public enum ServerFeature {
     /** Connections, accounts and administration. */
     SERVER(
             SubscriptionDescriptors.ALL,
-            ConnectionDescriptors.ALL,
-            ServerDescriptors.ALL,
+            ConnectionCommandDescriptors.ALL,
+            ServerCommandDescriptors.ALL,
             ClusterDescriptors.ALL,
             AccountDescriptors.ALL,
             PerformanceDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             new SubscriptionHandlers().register(loop.registry);
-            var _ = new SystemHandlers(services.admin(), services.clients(), loop.registry);
+            var _ = new ServerAdminHandlers(services.admin(), services.clients(), loop.registry);
             var _ = new PerformanceHandlers(services.performance(), loop.registry);
             var _ = new ConnectionLoginHandler(loop.executor.control().authenticator(), loop.registry);
-            AccountHandlers.register(services.accounts(), loop.registry);
+            AccountHandlerRegistry.register(services.accounts(), loop.registry);
             loop.httpHandlers.add(routes -> {
                 new SystemRoutes(services.admin()).register(routes);
                 new PerformanceRoutes(services.performance()).register(routes);
@@ -231,13 +231,14 @@ public enum ServerFeature {
     },
     EXTENSIONS(ExtensionRegistry.commands()) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, CommandServices services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
             ExtensionHost host = services.logs();
             StreamHandlerRegistry streams = Objects.requireNonNull(loop.streams);
-            LogTailSource tails = new LogTailSource(host, streams, loop.access, loop.registry);
+            LiveTailSubscriptionSource tails =
+                    new LiveTailSubscriptionSource(host, streams, loop.access, loop.registry);
             loop.subscriptions.addAll(tails.livePaths());
-            loop.subscriptions.add(new WindowSubscriptionSource(host, tails, loop.registry).livePath());
-            loop.subscriptions.addAll(new AnalysisProgressSource(host, streams, loop.registry).livePaths());
+            loop.subscriptions.add(new ApiStatsSubscriptionSource(host, tails, loop.registry).livePath());
+            loop.subscriptions.addAll(new AnalysisSubscriptionSource(host, streams, loop.registry).livePaths());
             ExtensionDispatcher dispatcher =
                     new ExtensionDispatcher(host, services.reports(), loop.access, services.limits(), loop.registry);
             loop.httpHandlers.add(routes -> new ExtensionRoutes(dispatcher).addTo(routes));
@@ -265,7 +266,7 @@ public enum ServerFeature {
     }
 
     /** Creates its handlers for HTTP, WebSocket and in-process calls on one event loop. */
-    abstract void addJsonHandlers(EventLoopHandlers loop, CommandServices services);
+    abstract void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services);
 
     /** Creates its RESP handlers on one event loop. */
     void addRespHandlers(RespEventLoop loop, RespCommandServices services) {}

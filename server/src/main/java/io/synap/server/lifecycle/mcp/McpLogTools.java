@@ -6,17 +6,17 @@ import static io.synap.server.transport.mcp.McpTool.Hint.OPEN_WORLD;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
-import io.synap.logs.descriptor.AnalysisDescriptors;
 import io.synap.logs.descriptor.AssistantDescriptors;
-import io.synap.logs.descriptor.FindingDescriptors;
 import io.synap.logs.descriptor.KnowledgeDescriptors;
+import io.synap.logs.descriptor.LogAnalysisDescriptors;
+import io.synap.logs.descriptor.LogFindingDescriptors;
+import io.synap.logs.descriptor.LogPatternDescriptors;
+import io.synap.logs.descriptor.LogProjectDescriptors;
 import io.synap.logs.descriptor.LogSearchDescriptors;
-import io.synap.logs.descriptor.PatternDescriptors;
-import io.synap.logs.descriptor.ProjectDescriptors;
 import io.synap.logs.descriptor.TicketDescriptors;
 import io.synap.logs.query.logql.QuantityParser;
 import io.synap.protocol.command.CommandSpec;
@@ -37,10 +37,10 @@ public final class McpLogTools {
     private static final McpTool PROJECTS = paged(
             McpTool.of(
                             "log_project_list",
-                            ProjectDescriptors.LIST_PROJECTS,
+                            LogProjectDescriptors.LIST_PROJECTS,
                             "Lists the log projects. Other log tools need an id of these.")
                     .sending(McpLogTools::translate),
-            McpLogPresenters::projects);
+            McpLogFormatters::projects);
     private static final McpTool CONTEXT = project(
                     "log_context",
                     TicketDescriptors.CONTEXT,
@@ -48,11 +48,11 @@ public final class McpLogTools {
                             + " a completed analysis.")
             .accepts("analysis", "From log_analyze. By default the latest one, which can be old.")
             .accepts("cursor", CURSOR)
-            .showing(McpLogPresenters::context);
+            .showing(McpLogFormatters::context);
     private static final McpTool PATTERNS = paged(
             project(
                             "log_pattern_list",
-                            PatternDescriptors.LIST_PATTERNS,
+                            LogPatternDescriptors.LIST_PATTERNS,
                             "Lists the patterns of a project with their counts over all time. A pattern is a kind of"
                                     + " message, with <*> for its variable parts.")
                     .accepts("search", "Words that the template contains.")
@@ -60,7 +60,7 @@ public final class McpLogTools {
                     .accepts(string("order_by", "The greatest first. By default count.")
                             .oneOf("count", "first_seen_ms", "last_seen_ms"))
                     .sending((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
-            McpLogPresenters::patterns);
+            McpLogFormatters::patterns);
     private static final McpTool TICKETS = paged(
             project(
                             "ticket_list",
@@ -68,14 +68,14 @@ public final class McpLogTools {
                             "Lists the tickets of a log project, the newest first.")
                     .accepts(TicketDescriptors.STATUS.about("Only these."))
                     .accepts("search", "Words of the title or the description, or the id of a pattern."),
-            McpLogPresenters::tickets);
+            McpLogFormatters::tickets);
     private static final McpTool TICKET = whole(
             project(
                             "ticket_get",
                             TicketDescriptors.GET_TICKET,
                             "Returns a ticket with the evidence from the time of its creation.")
                     .requires("id", "From ticket_list."),
-            McpLogPresenters::ticket);
+            McpLogFormatters::ticket);
 
     public static final List<McpTool> ALL = List.of(
             PROJECTS,
@@ -94,7 +94,7 @@ public final class McpLogTools {
                     .accepts("status", "How far it is.")
                     .accepts("severity", "How urgent it is.")
                     .hinting(IDEMPOTENT)
-                    .showing(McpLogPresenters::changedTicket));
+                    .showing(McpLogFormatters::changedTicket));
 
     private static final List<McpResource> RESOURCES = List.of(
             new McpResource("synap://logs", "log_projects", "The log projects.", PROJECTS),
@@ -113,10 +113,10 @@ public final class McpLogTools {
     private static McpTool analyze() {
         return selecting(project(
                         "log_analyze",
-                        AnalysisDescriptors.START_ANALYSIS,
+                        LogAnalysisDescriptors.START_ANALYSIS,
                         "Analyses the records of a project, stores the result, and returns its id for log_context."))
                 .sending((payload, _) -> payload.put("wait", true))
-                .showing(McpLogPresenters::analysis);
+                .showing(McpLogFormatters::analysis);
     }
 
     private static McpTool search() {
@@ -131,7 +131,7 @@ public final class McpLogTools {
                 .accepts(string("pattern_id", "Only records of this pattern."))
                 .accepts(string("trace_id", "Only records of this trace."))
                 .accepts("order", "With asc, the oldest first.");
-        return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogPresenters::records);
+        return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogFormatters::records);
     }
 
     private static McpTool explain() {
@@ -150,18 +150,18 @@ public final class McpLogTools {
                         .oneOf("off", "auto"))
                 .sending((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
                 .hinting(OPEN_WORLD);
-        return whole(tool, McpLogPresenters::explanation);
+        return whole(tool, McpLogFormatters::explanation);
     }
 
     private static McpTool correlate() {
         McpTool tool = project(
                         "log_correlate",
-                        FindingDescriptors.FIND_ERROR_CORRELATIONS,
+                        LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
                         "Finds the patterns that come before or after errors more often than by chance. Use it to look"
                                 + " for a cause; it proves none.")
                 .accepts("lag_ms", "The longest time between the two.")
                 .accepts(string("by", "What is compared. By default pattern.").oneOf("pattern", "source"));
-        return whole(selecting(tool), McpLogPresenters::correlations);
+        return whole(selecting(tool), McpLogFormatters::correlations);
     }
 
     private static McpTool knowledge() {
@@ -173,7 +173,7 @@ public final class McpLogTools {
                 .accepts("pattern_id", "From another log tool.")
                 .accepts("text", "An error message or a question.")
                 .sending((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
-        return whole(tool, McpLogPresenters::suggestions);
+        return whole(tool, McpLogFormatters::suggestions);
     }
 
     private static McpTool createTicket() {
@@ -188,7 +188,7 @@ public final class McpLogTools {
                 .accepts("analysis", "The id of the analysis that shows it.")
                 .accepts("patterns", "The ids of up to 10 patterns that show it.")
                 .hinting(IDEMPOTENT)
-                .showing(McpLogPresenters::changedTicket);
+                .showing(McpLogFormatters::changedTicket);
     }
 
     private static McpTool project(String name, CommandSpec command, String description) {
@@ -206,8 +206,8 @@ public final class McpLogTools {
     /** For a list with cursors of its own. */
     private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
         return tool.accepts(string("cursor", CURSOR))
-                .sending((payload, input) ->
-                        payload.put("limit", input.tier().rowsMax()).put(ExtensionFields.ROW_CURSORS.name(), true))
+                .sending((payload, input) -> payload.put("limit", input.tier().rowsMax())
+                        .put(ExtensionCommandFields.ROW_CURSORS.name(), true))
                 .showing(show);
     }
 

@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.extension.http.OutboundTransport;
-import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.logs.ingest.source.LogSourceTransport;
 import io.synap.protocol.text.FilePaths;
 import io.synap.protocol.text.TextEncoding;
 import io.synap.server.config.LogsConfig;
@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Calls webhooks and AI providers and sends e-mail, on the event loop of the sources. Thread-safe. */
-public final class HttpAndMailSender implements OutboundTransport {
+public final class HttpAndMailSender implements HttpAndMailTransport {
     private static final int SMTP_WAIT_SECONDS = 15;
 
     private final LogSourceSockets network;
@@ -51,8 +51,9 @@ public final class HttpAndMailSender implements OutboundTransport {
 
     @Override
     public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
-        CompletableFuture<LogSourceNetwork.Response> response = network.send("POST", url, address, headers, body, null);
-        CompletableFuture<Integer> status = response.thenApply(LogSourceNetwork.Response::status);
+        CompletableFuture<LogSourceTransport.Response> response =
+                network.send("POST", url, address, headers, body, null);
+        CompletableFuture<Integer> status = response.thenApply(LogSourceTransport.Response::status);
         var _ = status.whenComplete((code, failure) -> response.cancel(true));
         return status;
     }

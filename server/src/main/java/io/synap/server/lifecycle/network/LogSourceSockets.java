@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.extension.http.OutboundTransport.Receiver;
-import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.extension.http.HttpAndMailTransport.Receiver;
+import io.synap.logs.ingest.source.LogSourceTransport;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.HttpClientFactory;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The sockets of log sources. They have threads of their own, so that a flood of logs or a handshake of TLS does not
  * hold up clients. Thread-safe.
  */
-public final class LogSourceSockets implements LogSourceNetwork, AutoCloseable {
+public final class LogSourceSockets implements LogSourceTransport, AutoCloseable {
     /** Over all sources. Each has about 16 KB of heap. */
     private static final int CONNECTIONS_MAX = 1024;
 

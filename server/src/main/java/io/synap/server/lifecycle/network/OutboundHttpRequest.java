@@ -2,8 +2,8 @@ package io.synap.server.lifecycle.network;
 
 import io.netty.handler.ssl.NotSslRecordException;
 import io.synap.extension.http.AllowedHosts;
-import io.synap.extension.http.OutboundTransport.Receiver;
-import io.synap.logs.ingest.source.LogSourceNetwork.Response;
+import io.synap.extension.http.HttpAndMailTransport.Receiver;
+import io.synap.logs.ingest.source.LogSourceTransport.Response;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;

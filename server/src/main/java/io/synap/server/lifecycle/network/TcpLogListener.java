@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.logs.ingest.source.LogSourceTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Accepts connections, and reads each on a virtual thread. Thread-safe. */
-final class TcpLogListener implements LogSourceNetwork.Port {
+final class TcpLogListener implements LogSourceTransport.Port {
     private static final Logger LOG = LoggerFactory.getLogger(TcpLogListener.class);
     private static final int BACKLOG = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -1,6 +1,6 @@
 package io.synap.server.lifecycle.network;
 
-import io.synap.logs.ingest.source.LogSourceNetwork;
+import io.synap.logs.ingest.source.LogSourceTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Receives datagrams on a thread of its own. Thread-safe. */
-final class UdpLogListener implements LogSourceNetwork.Port {
+final class UdpLogListener implements LogSourceTransport.Port {
     private static final Logger LOG = LoggerFactory.getLogger(UdpLogListener.class);
     private static final int DATAGRAM_BYTES_MAX = 1 << 16;
     /** Linux lowers it to net.core.rmem_max. */

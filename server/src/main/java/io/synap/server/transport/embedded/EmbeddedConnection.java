@@ -2,7 +2,7 @@ package io.synap.server.transport.embedded;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.ConnectionEventSink;
+import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.SubscriberConnection;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionMetrics;
@@ -84,17 +84,17 @@ final class EmbeddedConnection implements SubscriberConnection {
     }
 
     @Override
-    public void resumeWhenWritable(ConnectionEventSink outlet) {
+    public void resumeWhenWritable(ConnectionSubscriptionSink outlet) {
         throw new IllegalStateException("there is always capacity");
     }
 
     @Override
-    public void resumeLater(ConnectionEventSink outlet) {
+    public void resumeLater(ConnectionSubscriptionSink outlet) {
         loop.executor().execute(outlet::resume);
     }
 
     @Override
-    public void event(ConnectionEventSink outlet, SubscriptionEvent event) {
+    public void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event) {
         String name = outlet.name();
         EmbeddedSubscription feed = name == null ? null : transport.feed(name);
         if (feed != null) {

@@ -40,7 +40,7 @@ final class EmbeddedEventLoop {
 
     private static final long UNWIND_MILLIS = 1;
 
-    private final CallerRunsExecutor executor;
+    private final CallerRunsEventLoop executor;
     private final ScheduledExecutorService helper;
     private final CommandExecutor commands;
     private final int subscriptionsMax;
@@ -69,13 +69,13 @@ final class EmbeddedEventLoop {
             ScheduledExecutorService helper) {
         this.subscriptionsMax = subscriptionsMax;
         this.helper = helper;
-        executor = new CallerRunsExecutor(helper, this::runOnHelper);
+        executor = new CallerRunsEventLoop(helper, this::runOnHelper);
         commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), metrics, executor, executor);
         services.register(commands, metrics);
     }
 
-    CallerRunsExecutor executor() {
+    CallerRunsEventLoop executor() {
         return executor;
     }
 

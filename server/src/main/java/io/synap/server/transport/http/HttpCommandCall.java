@@ -3,9 +3,9 @@ package io.synap.server.transport.http;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
@@ -115,7 +115,7 @@ public abstract class HttpCommandCall implements CommandCall {
     }
 
     @Override
-    public void defer(IncrementalReply slice) {
+    public void defer(SlicedReplyWriter slice) {
         exchange.defer(slice);
     }
 

@@ -20,7 +20,7 @@ public interface HttpCommandProvider {
     HttpConnectionRegistry clients();
 
     /** Registers the handlers of all commands on an event loop, and returns their routes. */
-    HttpRoutes routes(CommandExecutor loop, CommandMetricsRecorder metrics);
+    HttpRouteBinder routes(CommandExecutor loop, CommandMetricsRecorder metrics);
 
     /** Takes the access records of one event loop; null if requests are not recorded. */
     @Nullable

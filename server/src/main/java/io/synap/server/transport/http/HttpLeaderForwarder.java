@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
@@ -212,7 +212,7 @@ final class HttpLeaderForwarder {
     }
 
     private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
-        if (exchange.route().body() == Route.Body.STREAM) {
+        if (exchange.route().body() == CommandRoute.Body.STREAM) {
             return pipe(exchange, to);
         }
         to.headers().remove(HeaderNames.CONTENT_LENGTH);
@@ -410,7 +410,7 @@ final class HttpLeaderForwarder {
     /** Sends the body while it arrives. */
     private static Future<HttpClientResponse> pipe(HttpServerExchange exchange, HttpClientRequest to) {
         HttpServerRequest from = exchange.request();
-        HttpKeepAlive.sendContinue(exchange);
+        HttpConnectionCloser.sendContinue(exchange);
         if (!hasBody(from)) {
             from.resume();
             return to.send();

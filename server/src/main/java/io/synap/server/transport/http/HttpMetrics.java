@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricFamilies;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /** The metrics of HTTP. Thread-safe. */
-public final class HttpMetrics implements TrafficSource {
+public final class HttpMetrics implements RequestMetricSource {
     /** The maximum number of routes with their own labels; further ones are counted together. */
     private static final int ROUTES_MAX = 1000;
 

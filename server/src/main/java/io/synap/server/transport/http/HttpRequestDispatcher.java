@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.LeaderForwardingPolicy;
@@ -95,7 +95,7 @@ final class HttpRequestDispatcher {
     private void begin(HttpServerExchange exchange) {
         HttpServerRequest request = exchange.request();
         out.clear();
-        HttpKeepAlive.follow(exchange);
+        HttpConnectionCloser.follow(exchange);
         if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
             // The other member has forwarded the whole connection, so it must not be used again after a refusal.
             closeWhenSent(exchange);
@@ -151,9 +151,9 @@ final class HttpRequestDispatcher {
     /** Executes a request on this node. */
     private void execute(HttpServerExchange exchange) {
         try {
-            if (exchange.route().body() == Route.Body.NONE) {
+            if (exchange.route().body() == CommandRoute.Body.NONE) {
                 run(exchange);
-            } else if (exchange.route().body() == Route.Body.STREAM) {
+            } else if (exchange.route().body() == CommandRoute.Body.STREAM) {
                 exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 run(exchange);
             } else {
@@ -339,7 +339,7 @@ final class HttpRequestDispatcher {
         String type = exchange.header(HeaderNames.CONTENT_TYPE);
         if (type != null && !route.body().isOpaque()) {
             boolean json = ContentTypes.isJson(type);
-            if (route.body() == Route.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
+            if (route.body() == CommandRoute.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
                 throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "this route requires application/json");
             }
             if (json && ContentTypes.hasForeignCharset(type)) {
@@ -373,8 +373,8 @@ final class HttpRequestDispatcher {
     }
 
     private static boolean isReadAsJson(HttpServerExchange exchange) {
-        return exchange.route().body() == Route.Body.JSON
-                || (exchange.route().body() == Route.Body.RAW
+        return exchange.route().body() == CommandRoute.Body.JSON
+                || (exchange.route().body() == CommandRoute.Body.RAW
                         && exchange.bodyIsJson()
                         && !exchange.query().flag("raw"));
     }

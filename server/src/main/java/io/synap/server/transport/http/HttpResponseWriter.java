@@ -6,7 +6,7 @@ import io.synap.extension.http.AccessRecordSink;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.RequestHeapBudget;
-import io.synap.server.core.logging.LogContext;
+import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
@@ -264,7 +264,7 @@ final class HttpResponseWriter {
                 headers.set(more.get(i), more.get(i + 1));
             }
         }
-        HttpKeepAlive.beforeReply(exchange);
+        HttpConnectionCloser.beforeReply(exchange);
         if (exchange.connection.isClosing()) {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
         }
@@ -331,7 +331,7 @@ final class HttpResponseWriter {
      */
     private static void log(HttpServerExchange exchange, long nanos) {
         HttpRouter.Entry entry = exchange.entry;
-        try (var _ = LogContext.of(exchange)) {
+        try (var _ = RequestLoggingContext.of(exchange)) {
             LOG.atDebug()
                     .addKeyValue(
                             "method",

@@ -1,9 +1,9 @@
 package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A declared {@link Route} with its command and its handler. Immutable; the handler is confined to one event loop. */
+/** A declared {@link CommandRoute} with its command and its handler. Immutable; the handler is confined to one event loop. */
 public final class HttpRoute {
     /**
      * Of two routes that match a request, the first answers. A literal segment precedes a variable one. REST precedes the
@@ -29,7 +29,7 @@ public final class HttpRoute {
     private record Alternative(HttpRoute route, Predicate<HttpServerExchange> condition) {}
 
     private final CommandSpec spec;
-    private final Route declared;
+    private final CommandRoute declared;
     private final RouteHandler handler;
     private final @Nullable Predicate<HttpServerExchange> gate;
     private final @Nullable Alternative alternative;
@@ -40,17 +40,17 @@ public final class HttpRoute {
     private final FieldSchema query;
     private final FieldSchema request;
 
-    public HttpRoute(String command, Route declared, RouteHandler handler) {
+    public HttpRoute(String command, CommandRoute declared, RouteHandler handler) {
         this(CommandCatalogue.get(command), declared, handler);
     }
 
-    public HttpRoute(CommandSpec spec, Route declared, RouteHandler handler) {
+    public HttpRoute(CommandSpec spec, CommandRoute declared, RouteHandler handler) {
         this(spec, declared, handler, null, null);
     }
 
     private HttpRoute(
             CommandSpec spec,
-            Route declared,
+            CommandRoute declared,
             RouteHandler handler,
             @Nullable Predicate<HttpServerExchange> gate,
             @Nullable Alternative alternative) {
@@ -76,14 +76,14 @@ public final class HttpRoute {
 
     /** Requests that fulfil the condition are answered by the other route. */
     public HttpRoute orElse(HttpRoute second, Predicate<HttpServerExchange> condition) {
-        Route both = declared.about(summary() + " " + second.summary())
+        CommandRoute both = declared.about(summary() + " " + second.summary())
                 .query(query, second.query)
                 .answersAs(
                         Stream.concat(media().stream(), second.media().stream()).toArray(String[]::new));
         return new HttpRoute(spec, both, handler, gate, new Alternative(second, condition));
     }
 
-    public Route declared() {
+    public CommandRoute declared() {
         return declared;
     }
 
@@ -119,7 +119,7 @@ public final class HttpRoute {
         return declared.template();
     }
 
-    public Route.Body body() {
+    public CommandRoute.Body body() {
         return declared.body();
     }
 

@@ -1,7 +1,7 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
@@ -109,9 +109,9 @@ final class HttpRouter {
         if (path.equals("/mcp/")) {
             return "/mcp";
         }
-        return path.startsWith(Route.PREFIX) || !path.startsWith(API + "/")
+        return path.startsWith(CommandRoute.PREFIX) || !path.startsWith(API + "/")
                 ? path
-                : Route.PREFIX + path.substring(API.length());
+                : CommandRoute.PREFIX + path.substring(API.length());
     }
 
     /** The route for this method at the path of a request; null if there is none. */

@@ -7,9 +7,9 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.security.ClientIdentity;
@@ -276,7 +276,7 @@ public final class HttpServerExchange extends PendingReply {
      * Answers in parts, one in each turn of the event loop, so that other requests can run. What has been written
      * stays.
      */
-    public void defer(IncrementalReply slice) {
+    public void defer(SlicedReplyWriter slice) {
         detach();
         dispatcher.commands().runner().defer(this, slice);
     }

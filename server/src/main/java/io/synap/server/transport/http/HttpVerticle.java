@@ -44,7 +44,7 @@ final class HttpVerticle extends VerticleBase {
         HttpCommandProvider services = setup.services();
         CommandExecutor commands = new CommandExecutor(
                 services.node(), services.control(), services.limits(), setup.calls(), timers, loop);
-        HttpRoutes declared = services.routes(commands, setup.calls());
+        HttpRouteBinder declared = services.routes(commands, setup.calls());
         HttpConnectionTracker connections = new HttpConnectionTracker(
                 services.clients(), services.control().authenticator(), loop, limits, setup.proxies(), setup.metrics());
         LeaderRouter route = new LeaderRouter(services.node(), vertx, context);

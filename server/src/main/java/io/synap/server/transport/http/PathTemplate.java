@@ -1,6 +1,6 @@
 package io.synap.server.transport.http;
 
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.server.core.value.NativeByteString;
 import java.util.Arrays;
 import java.util.regex.Pattern;
@@ -25,7 +25,7 @@ final class PathTemplate {
 
     /** The start of a path or template, such as {@code /api/v1/queues} or {@code /queue}. */
     static String resource(String path) {
-        int end = path.indexOf('/', path.startsWith(Route.PREFIX) ? Route.PREFIX.length() + 1 : 1);
+        int end = path.indexOf('/', path.startsWith(CommandRoute.PREFIX) ? CommandRoute.PREFIX.length() + 1 : 1);
         return end < 0 ? path : path.substring(0, end);
     }
 

@@ -26,7 +26,7 @@ final class RequestBodyReader {
     private static final byte[] NOTHING = new byte[0];
 
     /** The initial reservation for an announced body. The rest is reserved as it arrives. */
-    private static final int TRUSTED_BYTES = 64 * 1024;
+    private static final int PREALLOCATED_BYTES = 64 * 1024;
 
     /** The bodies that one event loop holds. Confined to it. */
     static final class Budget {
@@ -103,7 +103,7 @@ final class RequestBodyReader {
             expect(declared);
         }
         if (!over) {
-            HttpKeepAlive.sendContinue(exchange);
+            HttpConnectionCloser.sendContinue(exchange);
         }
     }
 
@@ -129,7 +129,7 @@ final class RequestBodyReader {
         if (fits(length)) {
             greatest = (int) length;
             growth = 8;
-            int begin = Math.min(greatest, TRUSTED_BYTES);
+            int begin = Math.min(greatest, PREALLOCATED_BYTES);
             if (reserve(begin)) {
                 content = new byte[begin];
             }

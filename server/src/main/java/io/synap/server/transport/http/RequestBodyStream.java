@@ -20,7 +20,7 @@ final class RequestBodyStream extends InputStream {
     /** The heap of a part beside its content, so that tiny chunks count too. */
     private static final int PART_BYTES = 128;
     /** The interval at which a blocked reader checks for a half-closed connection. */
-    private static final long LOOK_MILLIS = 250;
+    private static final long POLL_MILLIS = 250;
 
     private final HttpServerExchange exchange;
     private final HttpServerRequest request;
@@ -92,7 +92,7 @@ final class RequestBodyStream extends InputStream {
             before = arrived;
         }
         if (!exchange.continued) {
-            HttpKeepAlive.sendContinue(exchange);
+            HttpConnectionCloser.sendContinue(exchange);
         }
         request.resume();
         if (exchange.connection.isInputEnded() || exchange.isGone()) {
@@ -176,7 +176,7 @@ final class RequestBodyStream extends InputStream {
                 throw new SocketTimeoutException("no part of the body has arrived for " + stallMillis + " ms");
             }
             try {
-                wait(LOOK_MILLIS);
+                wait(POLL_MILLIS);
             } catch (InterruptedException stopped) {
                 // The status stays cleared, so that the handler can still store how far it has come.
                 fail("the server stops");

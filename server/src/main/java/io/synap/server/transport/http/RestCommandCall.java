@@ -1,7 +1,7 @@
 package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -29,7 +29,7 @@ public final class RestCommandCall extends HttpCommandCall {
 
     @Override
     public RequestParameters arguments() {
-        return exchange.route().body() == Route.Body.NONE ? exchange.query() : payload();
+        return exchange.route().body() == CommandRoute.Body.NONE ? exchange.query() : payload();
     }
 
     @Override

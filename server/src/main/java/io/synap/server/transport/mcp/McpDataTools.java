@@ -26,11 +26,11 @@ final class McpDataTools {
                     "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
             .accepts(integer("offset", OFFSET))
             .sending((payload, _) -> payload.put("version", true))
-            .showing(McpDataPresenters::key);
+            .showing(McpDataFormatters::key);
 
     private static final McpTool QUEUE_STATS = queue(
                     "queue_stats", "queue.stats", "Counts the messages of a queue by state.")
-            .showing(McpDataPresenters::stats);
+            .showing(McpDataFormatters::stats);
 
     private static final McpTool ROOM_READ = limited(
                     room(
@@ -44,7 +44,7 @@ final class McpDataTools {
                                             + " 2026-01-31T12:00:00Z.")
                             .accepts("reverse", "Reads from newer to older events, by default from the last one."),
                     1)
-            .showing(McpDataPresenters::events);
+            .showing(McpDataFormatters::events);
 
     static final List<McpTool> ALL = Stream.of(keys(), queues(), deliveries(), rooms())
             .flatMap(List::stream)
@@ -64,7 +64,7 @@ final class McpDataTools {
                                         .accepts("pattern", "A glob pattern such as user:*."),
                                 2)
                         .showing((result, input) ->
-                                McpDataPresenters.list("keys", result.path("keys"), result.path("cursor"), input)),
+                                McpDataFormatters.list("keys", result.path("keys"), result.path("cursor"), input)),
                 KEY_GET,
                 key(
                                 "key_set",
@@ -86,7 +86,7 @@ final class McpDataTools {
     private static List<McpTool> queues() {
         return List.of(
                 paged(tool("queue_list", "queue.list", "Lists the names of queues."), 2)
-                        .showing(McpDataPresenters::queues),
+                        .showing(McpDataFormatters::queues),
                 queue("queue_create", "queue.create", "Creates a queue with the default settings.")
                         .sending((payload, _) -> payload.put("nx", true))
                         .hinting(IDEMPOTENT),
@@ -106,7 +106,7 @@ final class McpDataTools {
                                 "Returns one message without receiving it. A long payload comes in parts.")
                         .requires("message_id", "From queue_messages or queue_receive.")
                         .accepts(integer("offset", OFFSET))
-                        .showing((result, input) -> McpDataPresenters.value(result, "payload", input, REPEAT)),
+                        .showing((result, input) -> McpDataFormatters.value(result, "payload", input, REPEAT)),
                 queue("queue_publish", "queue.publish", "Adds a message to a queue.")
                         .accepts("payload", TEXT)
                         .accepts("payload_base64", BYTES)
@@ -128,7 +128,7 @@ final class McpDataTools {
                         .accepts("lease_ms", "Milliseconds of the lease. By default the queue's setting.")
                         .accepts("wait_ms", "Milliseconds to wait for a message. By default 0.")
                         .sending((payload, _) -> payload.put("consumer", "mcp"))
-                        .showing(McpDataPresenters::delivery),
+                        .showing(McpDataFormatters::delivery),
                 queue("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
                         .requires("receipt", RECEIPT)
                         .hinting(DESTRUCTIVE, IDEMPOTENT),
@@ -158,7 +158,7 @@ final class McpDataTools {
                         .requires(integer("event_offset", "The offset of the event in its room, from room_read."))
                         .accepts(integer("offset", OFFSET))
                         .sending((payload, _) -> payload.set("offset", payload.remove("event_offset")))
-                        .showing((result, input) -> McpDataPresenters.value(result, "data", input, REPEAT)),
+                        .showing((result, input) -> McpDataFormatters.value(result, "data", input, REPEAT)),
                 room("room_publish", "stream.publish", "Appends an event to a room.")
                         .requires("event", "The type of the event, such as order.created.")
                         .accepts(map("data", ANY, "The data of the event."))
@@ -176,19 +176,19 @@ final class McpDataTools {
     private static McpTool key(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("key", "The name of the key.")
-                .showing(McpDataPresenters::outcome);
+                .showing(McpDataFormatters::outcome);
     }
 
     private static McpTool queue(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("queue", "The name of the queue.")
-                .showing(McpDataPresenters::outcome);
+                .showing(McpDataFormatters::outcome);
     }
 
     private static McpTool room(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("room", "The name of the room.")
-                .showing(McpDataPresenters::outcome);
+                .showing(McpDataFormatters::outcome);
     }
 
     private static McpTool paged(McpTool tool, int factor) {
@@ -204,7 +204,7 @@ final class McpDataTools {
     }
 
     private static ObjectNode page(String name, JsonNode result, McpToolInput input) {
-        return McpDataPresenters.list(name, result.path("data"), result.at("/metadata/cursor"), input);
+        return McpDataFormatters.list(name, result.path("data"), result.at("/metadata/cursor"), input);
     }
 
     /** An empty text or object is a value, unless one of its alternatives is given. */

@@ -19,9 +19,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.SubscriptionRoute;
@@ -41,7 +41,7 @@ public final class McpRoutes implements SubscriptionTransport {
     private static final Field TOOL_SET = string(
                     "tools", "Offers only the tools for logs, or only those for keys, queues and rooms.")
             .oneOf("logs", "data");
-    private static final Route ROUTE = Route.post("/mcp")
+    private static final CommandRoute ROUTE = CommandRoute.post("/mcp")
             .query(optional(READ_ONLY, TOOL_SET))
             .reads(ofValue(mapOf(ANY), "A request or a notification of JSON-RPC 2.0."))
             .answers(

@@ -52,7 +52,7 @@ public record McpTool(
                 List.of(McpToolArgument.TIER),
                 Set.of(),
                 (_, _) -> {},
-                (result, input) -> fitsItself ? (ObjectNode) result : input.portion((ObjectNode) result));
+                (result, input) -> fitsItself ? (ObjectNode) result : input.fitToBudget((ObjectNode) result));
     }
 
     /** Requires an argument of the command, with its type and its choices. The description is written for a model. */

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.value.JsonObjectReader;
@@ -30,10 +30,10 @@ record McpToolArgument(String name, String type, boolean required, String descri
             false,
             "Most tokens in the result: minimal %d, standard %d (default), full %d."
                     .formatted(
-                            DetailTier.MINIMAL.tokensMax(),
-                            DetailTier.STANDARD.tokensMax(),
-                            DetailTier.FULL.tokensMax()),
-            DetailTier.TEXTS);
+                            OutputDetailLevel.MINIMAL.tokensMax(),
+                            OutputDetailLevel.STANDARD.tokensMax(),
+                            OutputDetailLevel.FULL.tokensMax()),
+            OutputDetailLevel.TEXTS);
 
     /** The numbers for which 0 is no valid value. */
     private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");

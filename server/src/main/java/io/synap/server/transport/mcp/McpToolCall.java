@@ -11,8 +11,8 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.value.JsonObjectReader;
@@ -61,7 +61,7 @@ final class McpToolCall extends ResultTransformingCall {
         this.tool = tool;
         this.metrics = metrics;
         String url = settings.publicUrl().isEmpty() ? serverUrl() : settings.publicUrl();
-        this.input = new McpToolInput(object(), DetailTier.STANDARD, url, settings.redaction());
+        this.input = new McpToolInput(object(), OutputDetailLevel.STANDARD, url, settings.redaction());
     }
 
     /** Every error from here on becomes a result of the tool, so that the model reads it. */
@@ -71,7 +71,7 @@ final class McpToolCall extends ResultTransformingCall {
         JsonNode tier = arguments.remove(McpToolArgument.TIER.name());
         input = new McpToolInput(
                 arguments,
-                tier == null ? DetailTier.STANDARD : DetailTier.of(tier.asText()),
+                tier == null ? OutputDetailLevel.STANDARD : OutputDetailLevel.of(tier.asText()),
                 input.serverUrl(),
                 input.redaction());
         ObjectNode sent = object().setAll(arguments);

@@ -3,7 +3,7 @@ package io.synap.server.transport.mcp;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.text.ConsoleLinks;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
 import java.util.List;
 
@@ -13,7 +13,8 @@ import java.util.List;
  * @param arguments checked, and without {@code tier}
  * @param serverUrl the scheme and the host by which the client has reached the server, without a slash at the end
  */
-public record McpToolInput(ObjectNode arguments, DetailTier tier, String serverUrl, RedactionSettings redaction) {
+public record McpToolInput(
+        ObjectNode arguments, OutputDetailLevel tier, String serverUrl, RedactionSettings redaction) {
     /** An argument as text; empty if it was not given. */
     public String text(String name) {
         return arguments.path(name).asText("");
@@ -25,11 +26,11 @@ public record McpToolInput(ObjectNode arguments, DetailTier tier, String serverU
     }
 
     /** Fits an unpaged result to the budget. */
-    ObjectNode portion(ObjectNode result) {
-        return portion(result, tier.tokensMax());
+    ObjectNode fitToBudget(ObjectNode result) {
+        return fitToBudget(result, tier.tokensMax());
     }
 
-    ObjectNode portion(ObjectNode result, int budget) {
+    ObjectNode fitToBudget(ObjectNode result, int budget) {
         return TokenBudget.of(result, tier, budget, "", null).json().remove(List.of("cursor", "more"));
     }
 }

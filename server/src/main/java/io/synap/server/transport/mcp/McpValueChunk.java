@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.tokenbudget.DetailTier;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.server.core.value.JsonObjectReader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -35,7 +35,7 @@ final class McpValueChunk {
     /** Of the whole value. */
     private final int length;
 
-    static int bytesMax(DetailTier tier) {
+    static int bytesMax(OutputDetailLevel tier) {
         return TOKEN_BYTES_MAX * tier.tokensMax();
     }
 
@@ -62,7 +62,7 @@ final class McpValueChunk {
      *
      * @param more how to read the rest, up to its offset
      */
-    ObjectNode addTo(ObjectNode portion, DetailTier tier, String more) {
+    ObjectNode addTo(ObjectNode portion, OutputDetailLevel tier, String more) {
         boolean isText = isText();
         int fits = 0;
         int most = bytes.length;

@@ -39,13 +39,13 @@ final class BlockedPop implements BlockingCommand.Attempt {
      */
     static boolean holds(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         ShardAccessor access = connection.loop().access();
-        ConnectionBlockReasons stops = connection.stops();
+        RespBlockReasons stops = connection.stops();
         if (stops.takeYielded() || !access.waiters().isServing()) {
             return false;
         }
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
             if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
-                stops.add(ConnectionBlockReasons.AWAITING_WAITERS);
+                stops.add(RespBlockReasons.AWAITING_WAITERS);
                 return true;
             }
         }

@@ -45,7 +45,7 @@ public final class ClientPauseGate {
         if (pause == null || !pause.holds(connection.client(), command)) {
             return false;
         }
-        connection.stops().add(ConnectionBlockReasons.PAUSED);
+        connection.stops().add(RespBlockReasons.PAUSED);
         waiting.add(connection);
         if (timer == null) {
             reopenAt(pause.untilMillis());
@@ -90,7 +90,7 @@ public final class ClientPauseGate {
         RespConnection[] released = waiting.toArray(RespConnection[]::new);
         waiting.clear();
         for (RespConnection connection : released) {
-            connection.stops().resumeAfter(ConnectionBlockReasons.PAUSED);
+            connection.stops().resumeAfter(RespBlockReasons.PAUSED);
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.KeyChangeNotifier;
@@ -92,7 +92,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
         // The commands of a script come here one by one.
         if (!tracks
-                || !command.spec().has(CommandFlag.READONLY)
+                || !command.spec().has(RedisCommandFlag.READONLY)
                 || command.spec().family() == CommandFamily.SCRIPT) {
             return;
         }

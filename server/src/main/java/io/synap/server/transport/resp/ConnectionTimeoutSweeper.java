@@ -69,9 +69,8 @@ final class ConnectionTimeoutSweeper {
             // Always called, so that it notices each change once.
             boolean changed = connection.client().who().hasChanged();
             // A login needs no permission, and the leader checks the connections that are forwarded to it.
-            boolean exempt =
-                    connection.stops().has(ConnectionBlockReasons.LOGGING_IN | ConnectionBlockReasons.AWAITING_LEADER)
-                            && !connection.client().isSubscriber();
+            boolean exempt = connection.stops().has(RespBlockReasons.LOGGING_IN | RespBlockReasons.AWAITING_LEADER)
+                    && !connection.client().isSubscriber();
             boolean refused = waits && changed && !exempt;
             if (failed || silent || stuck || refused) {
                 connection.abort();

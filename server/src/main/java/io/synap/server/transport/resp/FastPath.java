@@ -2,7 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.synap.engine.CpuCachePrefetcher;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.command.KeySpec;
@@ -75,7 +75,7 @@ final class FastPath {
     private final CpuCachePrefetcher lookahead;
     private final int valueBytesMax;
     private final StreamService rooms;
-    private final ValueSink added = this::noteAdded;
+    private final OperationResultSink added = this::noteAdded;
     private long addedMillis;
     private long addedNumber;
     private AccessControl.@Nullable Client client;

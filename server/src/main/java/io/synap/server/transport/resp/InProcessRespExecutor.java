@@ -44,7 +44,7 @@ final class InProcessRespExecutor implements RedisCommandBridge {
         RespClientState state =
                 new RespClientState(client.clientId(), client.who().host() + ":0", "", loop.now(), client.identity());
         state.resp3(true);
-        return new InProcessRespCaller(this, loop, state, arguments, check).start();
+        return new InProcessRespCall(this, loop, state, arguments, check).start();
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
@@ -102,7 +102,7 @@ public final class MultiExecTransaction {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
-        long grows = spec.has(CommandFlag.DENYOOM) ? size : 0;
+        long grows = spec.has(RedisCommandFlag.DENYOOM) ? size : 0;
         if (grows > 0) {
             call.access().admitEntry(grows, 0, 0);
         }
@@ -114,7 +114,7 @@ public final class MultiExecTransaction {
         writes |= command.writes();
         growth += grows;
         boolean undeclared = UNDECLARED.contains(spec.redisName());
-        logBytes += command.writes() || (undeclared && !spec.has(CommandFlag.READONLY))
+        logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
                 : 0;
         publishes |= command.publishes();

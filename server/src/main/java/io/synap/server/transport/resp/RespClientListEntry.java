@@ -50,7 +50,7 @@ public record RespClientListEntry(
 
     /** Whether a command of this connection waits. Another thread may see an earlier state. */
     public static boolean isWaiting(RespConnection connection) {
-        return connection.stops().has(ConnectionBlockReasons.SUSPENDED | ConnectionBlockReasons.PAUSED);
+        return connection.stops().has(RespBlockReasons.SUSPENDED | RespBlockReasons.PAUSED);
     }
 
     private static String flags(RespConnection connection) {

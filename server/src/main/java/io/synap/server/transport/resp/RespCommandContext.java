@@ -366,7 +366,7 @@ public final class RespCommandContext {
             chunk.unbound();
             reply.append(new ReplyPart.Streamed(elements, chunk));
         } else if (!atomic) {
-            InProcessRespCaller.writeLimited(elements, reply);
+            InProcessRespCall.writeLimited(elements, reply);
         } else {
             elements.writeAll(reply);
         }
@@ -378,7 +378,7 @@ public final class RespCommandContext {
      * @throws SynapException if the transport cannot deliver it
      */
     public void reserveReply() {
-        if (caller instanceof InProcessRespCaller local && !loop.atomic().isCapturing()) {
+        if (caller instanceof InProcessRespCall local && !loop.atomic().isCapturing()) {
             local.reserve(reply);
         }
     }

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -11,7 +11,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.LeaderTracker;
-import io.synap.server.core.topology.RedisAddress;
+import io.synap.server.core.topology.RedisClusterAddress;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.key.ShardRedirectCheck;
@@ -122,7 +122,7 @@ final class RespCommandDispatcher {
         if (tracking != null && client.transaction() == null) {
             tracking.endCommand();
         }
-        if (!connection.stops().has(ConnectionBlockReasons.SUSPENDED)) {
+        if (!connection.stops().has(RespBlockReasons.SUSPENDED)) {
             endReply(connection);
         }
     }
@@ -197,7 +197,7 @@ final class RespCommandDispatcher {
 
     /** Whether a read has a large reply for which there is no memory. */
     private boolean isReadAgain(RespConnection connection, RespCommandEntry command) {
-        return command.spec().has(CommandFlag.READONLY)
+        return command.spec().has(RedisCommandFlag.READONLY)
                 && command.spec().family() != CommandFamily.SCRIPT
                 && connection.input().progress() == null
                 && !connection.stops().any()
@@ -238,7 +238,7 @@ final class RespCommandDispatcher {
         LeaderTracker.Server leader = leadership == null ? null : leadership.otherLeader();
         if (leader != null && isRedirected(connection, command)) {
             int slot = Math.max(0, ShardRedirectCheck.firstSlot(command.spec().keys(), arguments));
-            throw new SynapException(ErrorCode.MOVED, slot + " " + RedisAddress.of(leader));
+            throw new SynapException(ErrorCode.MOVED, slot + " " + RedisClusterAddress.of(leader));
         }
         return true;
     }
@@ -246,7 +246,7 @@ final class RespCommandDispatcher {
     /** Whether the client finds the leader itself. As in Redis Cluster, channels belong to no slot. */
     private static boolean isRedirected(RespConnection connection, RespCommandEntry command) {
         return connection.client().isClusterAware()
-                && (!command.spec().has(CommandFlag.PUBSUB)
+                && (!command.spec().has(RedisCommandFlag.PUBSUB)
                         || connection.client().hasLocalState());
     }
 

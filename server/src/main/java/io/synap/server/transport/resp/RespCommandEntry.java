@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import java.util.List;
@@ -82,7 +82,7 @@ public record RespCommandEntry(
     }
 
     boolean isScriptThatMayWrite() {
-        return spec.family() == CommandFamily.SCRIPT && spec.keys().any() && !spec.has(CommandFlag.READONLY);
+        return spec.family() == CommandFamily.SCRIPT && spec.keys().any() && !spec.has(RedisCommandFlag.READONLY);
     }
 
     /** The space that the log must have before a command that writes. */

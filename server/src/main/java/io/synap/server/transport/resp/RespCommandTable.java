@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -48,7 +48,7 @@ public final class RespCommandTable {
                         index,
                         spec,
                         respName.toLowerCase(Locale.ROOT),
-                        spec.has(CommandFlag.WRITE),
+                        spec.has(RedisCommandFlag.WRITE),
                         decorator.apply(spec, handler)));
     }
 

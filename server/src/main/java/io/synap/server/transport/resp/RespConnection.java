@@ -8,8 +8,8 @@ import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.socket.HalfCloseHandler;
-import io.synap.server.transport.resp.codec.RequestBuffer;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespRequestBuffer;
 import io.synap.server.transport.resp.limit.BufferLimitException;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +23,9 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     private final ChannelHandlerContext context;
     private final RespClientState client;
     private final ConnectionBufferAccounting buffers;
-    private final ConnectionBlockReasons stops;
-    private final ConnectionInput input;
-    private final ConnectionOutput output;
+    private final RespBlockReasons stops;
+    private final RespConnectionInput input;
+    private final RespConnectionOutput output;
     private boolean inBatch;
     private boolean leaderMissing;
     /** Created when first needed, since most clients never subscribe. */
@@ -36,12 +36,12 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         this.loop = loop;
         this.context = context;
         this.client = client;
-        this.stops = new ConnectionBlockReasons(this, context.executor());
-        this.output = new ConnectionOutput(loop, context, client);
+        this.stops = new RespBlockReasons(this, context.executor());
+        this.output = new RespConnectionOutput(loop, context, client);
         this.buffers = loop.shared().newAccounting(context.channel(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
-        this.input =
-                new ConnectionInput(this, new RequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
+        this.input = new RespConnectionInput(
+                this, new RespRequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
     }
 
     @Override
@@ -62,17 +62,17 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return context.alloc();
     }
 
-    ConnectionInput input() {
+    RespConnectionInput input() {
         return input;
     }
 
-    public ConnectionBlockReasons stops() {
+    public RespBlockReasons stops() {
         return stops;
     }
 
     @Override
     public boolean isClosing() {
-        return stops.has(ConnectionBlockReasons.CLOSING);
+        return stops.has(RespBlockReasons.CLOSING);
     }
 
     @Override
@@ -180,7 +180,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         boolean busy = !stops.awaitsOthers() && (isBlocked() || input.hasRequests());
         if (input.isEnded() && (isClosing() || !busy)) {
             stops.endSuspension();
-            stops.remove(ConnectionBlockReasons.REFUSED);
+            stops.remove(RespBlockReasons.REFUSED);
             closeWhenSent();
         }
     }
@@ -188,7 +188,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     private void updateReading() {
         releaseUnusedPermits();
         boolean ahead = !isClosing() && !isOutputFull() && input.takesMore();
-        boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(ConnectionBlockReasons.REFUSED));
+        boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(RespBlockReasons.REFUSED));
         if (context.channel().config().isAutoRead() != read) {
             context.channel().config().setAutoRead(read);
         }
@@ -285,14 +285,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     /** See {@link RespLeaderForwarder#open}. */
     void forward(boolean onlyWaits) {
-        stops.add(ConnectionBlockReasons.AWAITING_LEADER);
+        stops.add(RespBlockReasons.AWAITING_LEADER);
         loop.tunnels().open(this, onlyWaits);
     }
 
     /** The connection is not forwarded. */
     void cancelForwarding(boolean withoutLeader) {
         leaderMissing = withoutLeader;
-        stops.resumeAfter(ConnectionBlockReasons.AWAITING_LEADER);
+        stops.resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
     /** Whether the current request has waited for a leader without success. */
@@ -421,16 +421,16 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     void releaseUnusedPermits() {
-        buffers.releaseUnusedPermits(output.heldBytes(), stops.has(ConnectionBlockReasons.SUSPENDED));
+        buffers.releaseUnusedPermits(output.heldBytes(), stops.has(RespBlockReasons.SUSPENDED));
     }
 
     // The end
 
     /** Executes nothing more, and closes the connection once all replies are sent. */
     public void closeWhenSent() {
-        stops.add(ConnectionBlockReasons.CLOSING);
+        stops.add(RespBlockReasons.CLOSING);
         if (output.held() == null && !inBatch) {
-            output.closeWhenSent(stops.has(ConnectionBlockReasons.REFUSED));
+            output.closeWhenSent(stops.has(RespBlockReasons.REFUSED));
         }
     }
 
@@ -439,13 +439,13 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * while its client still sends, the client could not read the error.
      */
     void refuseRest() {
-        stops.add(ConnectionBlockReasons.REFUSED);
+        stops.add(RespBlockReasons.REFUSED);
         closeWhenSent();
     }
 
     /** Closes the connection at once; unsent output is dropped. */
     void abort() {
-        stops.add(ConnectionBlockReasons.CLOSING);
+        stops.add(RespBlockReasons.CLOSING);
         var _ = output.flush();
         var _ = context.close();
     }
@@ -478,7 +478,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     @Override
     public void channelInactive(ChannelHandlerContext own) {
-        stops.add(ConnectionBlockReasons.CLOSING);
+        stops.add(RespBlockReasons.CLOSING);
         stops.endSuspension();
         output.release();
         if (subscriptions != null) {
@@ -486,7 +486,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         }
         if (loop.isStopped() || !input.mustComplete()) {
             release();
-        } else if (!stops.has(ConnectionBlockReasons.AWAITING_LOG | ConnectionBlockReasons.AWAITING_TURN)) {
+        } else if (!stops.has(RespBlockReasons.AWAITING_LOG | RespBlockReasons.AWAITING_TURN)) {
             stops.awaitTurn();
         }
         loop.closed(this);

@@ -6,23 +6,23 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
-import io.synap.server.core.durability.LogSyncBarrier;
 import io.synap.server.core.durability.ReplicaAckBarrier;
-import io.synap.server.core.logging.LogContext;
+import io.synap.server.core.durability.WalSyncBarrier;
+import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.tracing.RequestSpan;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.transport.resp.codec.ReplySizeLimit;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import io.synap.server.transport.resp.limit.RespSettings;
+import io.synap.server.transport.resp.stats.RespBatchSpan;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
-import io.synap.server.transport.resp.stats.TracedBatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ public final class RespEventLoop {
     private final RespSettings settings;
     private final EventExecutor eventLoop;
     private final ShardAccessor access;
-    private final LogSyncBarrier gate;
+    private final WalSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final RespCommandMetrics metrics;
     private final RespCommandCounters counts = new RespCommandCounters();
@@ -51,7 +51,7 @@ public final class RespEventLoop {
     private final RespParserPool parsers;
     private final SlowCommandTimer slow;
     private final ClientPauseGate pauses;
-    private final Tracing tracing;
+    private final RequestTracer tracing;
     /** Null on an event loop of another transport, which has no connections. */
     private final @Nullable RespLeaderForwarder tunnels;
 
@@ -81,7 +81,7 @@ public final class RespEventLoop {
         this.metrics = metrics;
         this.tunnels = tunnels;
         this.access = access;
-        this.gate = new LogSyncBarrier(shared.node(), eventLoop);
+        this.gate = new WalSyncBarrier(shared.node(), eventLoop);
         this.replicas = new ReplicaAckBarrier(shared.node(), eventLoop);
         this.tracing = metrics.tracing();
         this.pauses = new ClientPauseGate(shared, access, eventLoop);
@@ -261,7 +261,7 @@ public final class RespEventLoop {
         if (span == null) {
             return execute(connection, start, end, began, null);
         }
-        try (var _ = LogContext.of(new TracedBatch(span))) {
+        try (var _ = RequestLoggingContext.of(new RespBatchSpan(span))) {
             return execute(connection, start, end, began, span);
         }
     }
@@ -276,7 +276,7 @@ public final class RespEventLoop {
         slow.begin(began);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
-        ConnectionBlockReasons stops = connection.stops();
+        RespBlockReasons stops = connection.stops();
         int sliceBytes = shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.SPARED_BYTES : SLICE_BYTES;
         long at = start;
         executing = true;

@@ -117,7 +117,7 @@ public abstract class RespPushBuffer {
     }
 
     /** Moves the collected messages to the output, after all earlier output. */
-    void writeTo(ConnectionOutput output) {
+    void writeTo(RespConnectionOutput output) {
         ByteBuf full = take();
         if (full != null) {
             output.push(full);

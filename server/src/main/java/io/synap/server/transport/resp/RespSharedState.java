@@ -9,7 +9,7 @@ import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.synap.server.transport.resp.stats.SlowLog;
-import io.synap.server.transport.resp.stats.WrongProtocolLog;
+import io.synap.server.transport.resp.stats.WrongProtocolLogger;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,10 +28,10 @@ public final class RespSharedState {
     /** The same by the wall clock. */
     private final long startedWallMillis;
 
-    private final MonitorClientRegistry monitors = new MonitorClientRegistry();
+    private final RespMonitorRegistry monitors = new RespMonitorRegistry();
     private final SlowLog slowLog = new SlowLog();
     private final AclLog aclLog = new AclLog();
-    private final WrongProtocolLog wrongProtocolLog = new WrongProtocolLog();
+    private final WrongProtocolLogger wrongProtocolLog = new WrongProtocolLogger();
     private final ConnectionBufferBudget buffers;
 
     // Separate, so that a slow upload holds up no reply.
@@ -81,7 +81,7 @@ public final class RespSharedState {
                 channel, clientId, settings, node, buffers, requestOvercommit, replyOvercommit);
     }
 
-    public MonitorClientRegistry monitors() {
+    public RespMonitorRegistry monitors() {
         return monitors;
     }
 
@@ -93,7 +93,7 @@ public final class RespSharedState {
         return aclLog;
     }
 
-    WrongProtocolLog wrongProtocolLog() {
+    WrongProtocolLogger wrongProtocolLog() {
         return wrongProtocolLog;
     }
 

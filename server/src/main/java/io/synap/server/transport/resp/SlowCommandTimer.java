@@ -93,7 +93,7 @@ public final class SlowCommandTimer {
         // Suspended commands have not ended, and call {@link #ended} later.
         if (isSlow(nanos - since)
                 && !command.spec().hasSecrets()
-                && !connection.stops().has(ConnectionBlockReasons.SUSPENDED)) {
+                && !connection.stops().has(RespBlockReasons.SUSPENDED)) {
             log(connection, nanos - since, SlowLog.cut(arguments));
         }
         since = nanos;

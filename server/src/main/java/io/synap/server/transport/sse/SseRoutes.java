@@ -1,9 +1,9 @@
 package io.synap.server.transport.sse;
 
-import io.synap.protocol.command.Route;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
-import io.synap.server.core.limit.HeapLimit;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.RouteHandler;
@@ -38,7 +38,7 @@ public final class SseRoutes implements SubscriptionTransport {
     }
 
     private void add(List<HttpRoute> all, SubscriptionRoute path) {
-        Route route = path.route().answersAs(MEDIA).changing();
+        CommandRoute route = path.route().answersAs(MEDIA).changing();
         HttpRoute own = new HttpRoute(path.command(), route, handler(path)).behind(exchange -> {
             SubscriptionPrechecks.connect(exchange, path);
             return true;
@@ -65,9 +65,10 @@ public final class SseRoutes implements SubscriptionTransport {
                 exchange.contentType(HeaderNames.EVENTS);
                 return;
             }
-            HeapLimit.check();
+            RetainedHeapLimit.check();
             SseStream stream = new SseStream(streams, exchange);
-            LiveSubscription subscription = path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
+            SubscriptionHandle subscription =
+                    path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
             exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)
                     .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
             stream.keepHookSession();

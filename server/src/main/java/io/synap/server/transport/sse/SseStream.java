@@ -3,8 +3,8 @@ package io.synap.server.transport.sse;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -43,7 +43,7 @@ final class SseStream implements SubscriptionSink {
     private final HttpServerExchange exchange;
     private final ArrayDeque<Buffer> held = new ArrayDeque<>();
     private @Nullable HttpServerResponse response;
-    private @Nullable LiveSubscription subscription;
+    private @Nullable SubscriptionHandle subscription;
     private @Nullable HookSession hookSession;
     private @Nullable Buffer gathered;
     private long heldBytes;
@@ -74,7 +74,7 @@ final class SseStream implements SubscriptionSink {
     }
 
     /** Confirms the connection to the client and starts the source. */
-    void begin(HttpServerResponse to, LiveSubscription opened) {
+    void begin(HttpServerResponse to, SubscriptionHandle opened) {
         response = to;
         subscription = opened;
         progressNanos = System.nanoTime();
@@ -223,7 +223,7 @@ final class SseStream implements SubscriptionSink {
     }
 
     private void resume() {
-        LiveSubscription own = subscription;
+        SubscriptionHandle own = subscription;
         if (closed || ending || own == null) {
             return;
         }
@@ -312,7 +312,7 @@ final class SseStream implements SubscriptionSink {
         if (hookSession != null) {
             hookSession.end();
         }
-        LiveSubscription own = subscription;
+        SubscriptionHandle own = subscription;
         if (own != null) {
             own.close();
         }

@@ -2,7 +2,7 @@ package io.synap.server.transport.sse;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.core.durability.LogSyncBarrier;
+import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ final class SseStreamRegistry {
 
     private final EventExecutor loop;
     private final ShardAccessor access;
-    private final LogSyncBarrier gate;
+    private final WalSyncBarrier gate;
     private final SseLimits limits;
     private final ConnectionBufferBudget budget;
     private final SseStreamMetrics metrics;
@@ -37,7 +37,7 @@ final class SseStreamRegistry {
         return loop;
     }
 
-    LogSyncBarrier gate() {
+    WalSyncBarrier gate() {
         return gate;
     }
 

@@ -2,8 +2,8 @@ package io.synap.server.transport.sse;
 
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.LargeValueBody;
@@ -56,7 +56,7 @@ final class SseSubscribeCall extends HttpCommandCall {
     }
 
     @Override
-    public void defer(IncrementalReply slice) {
+    public void defer(SlicedReplyWriter slice) {
         throw notHere();
     }
 

@@ -8,7 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker.Server;
-import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
+import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import io.vertx.core.Future;
 import io.vertx.core.http.UpgradeRejectedException;
 import io.vertx.core.http.WebSocket;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A WebSocket that forwards one client's requests to the leader of another shard group. Confined to the event loop of
  * that client. Requests, answers and events are binary messages that have the client's subprotocol inside, so none of
- * them is parsed here. Text messages say what they belong to, see {@link ForwardingHeader}. The other end is a {@link ForwardingLinkServer}.
+ * them is parsed here. Text messages say what they belong to, see {@link ForwardedRequestHeader}. The other end is a {@link ForwardingLinkServer}.
  */
 final class ForwardingLinkClient {
 
@@ -107,12 +107,12 @@ final class ForwardingLinkClient {
         byte[] latest = connection.commands().login();
         if (isOpen() && latest != null && latest != login) {
             login = latest;
-            send(ForwardingHeader.LOGIN, latest);
+            send(ForwardedRequestHeader.LOGIN, latest);
         }
     }
 
     /** Writes a request. {@link #flush} must follow. */
-    void send(ForwardingHeader forwardingHeader, byte[] request) {
+    void send(ForwardedRequestHeader forwardingHeader, byte[] request) {
         ChannelHandlerContext context = context();
         var _ = context.write(new TextWebSocketFrame(forwardingHeader.text()), context.voidPromise());
         var _ = context.write(new BinaryWebSocketFrame(Unpooled.wrappedBuffer(request)), context.voidPromise());

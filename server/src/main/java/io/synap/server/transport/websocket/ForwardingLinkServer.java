@@ -1,6 +1,6 @@
 package io.synap.server.transport.websocket;
 
-import io.synap.server.transport.websocket.ForwardingHeader.ReplyHeader;
+import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,7 +17,7 @@ final class ForwardingLinkServer {
     private final WebSocketConnection connection;
 
     /** Those whose requests have not started. */
-    private final ArrayDeque<ForwardingHeader> headers = new ArrayDeque<>(2);
+    private final ArrayDeque<ForwardedRequestHeader> headers = new ArrayDeque<>(2);
 
     /** The numbers of the headers that have opened subscriptions, by their names. */
     private final Map<String, Long> subscriptions = new HashMap<>();
@@ -30,7 +30,7 @@ final class ForwardingLinkServer {
     }
 
     void announced(byte[] text) {
-        headers.add(ForwardingHeader.parse(text));
+        headers.add(ForwardedRequestHeader.parse(text));
     }
 
     /** Whether the next request must wait, because it belongs to the identity that is being checked. */
@@ -40,8 +40,8 @@ final class ForwardingLinkServer {
 
     /** The header of the next request; null if that request was returned. */
     @Nullable
-    ForwardingHeader admit() {
-        ForwardingHeader forwardingHeader = headers.remove();
+    ForwardedRequestHeader admit() {
+        ForwardedRequestHeader forwardingHeader = headers.remove();
         closedShards &= ~forwardingHeader.reopened();
         if ((closedShards & forwardingHeader.shards()) != 0) {
             returnToSender(forwardingHeader, Long.numberOfTrailingZeros(closedShards & forwardingHeader.shards()));
@@ -51,14 +51,14 @@ final class ForwardingLinkServer {
         return forwardingHeader;
     }
 
-    void returnToSender(ForwardingHeader forwardingHeader, int shard) {
+    void returnToSender(ForwardedRequestHeader forwardingHeader, int shard) {
         closedShards |= forwardingHeader.shards();
         send(ReplyHeader.RETURNED.text(forwardingHeader.number(), shard));
     }
 
     /** The next request could not be read. The other group has read it, so only memory can be missing. */
     void unreadable() {
-        ForwardingHeader forwardingHeader = headers.remove();
+        ForwardedRequestHeader forwardingHeader = headers.remove();
         if (forwardingHeader.isLogin()) {
             loggedIn(false);
         } else {
@@ -78,7 +78,7 @@ final class ForwardingLinkServer {
      *
      * @param opened the name of the subscription that the request has opened; null for none
      */
-    void answers(ForwardingHeader forwardingHeader, @Nullable String opened) {
+    void answers(ForwardedRequestHeader forwardingHeader, @Nullable String opened) {
         if (opened != null) {
             subscriptions.put(opened, forwardingHeader.number());
         } else if (!forwardingHeader.subscription().isEmpty()) {

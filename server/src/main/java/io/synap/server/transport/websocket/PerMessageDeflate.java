@@ -22,12 +22,12 @@ final class PerMessageDeflate {
     private static final String CLIENT_WINDOW = "client_max_window_bits";
     private static final byte[] NOTHING = new byte[0];
 
-    private final MessageCompressor deflate;
+    private final WebSocketCompressor deflate;
     private final int windowBits;
     private final boolean clientContext;
     private byte[] window = NOTHING;
 
-    private PerMessageDeflate(MessageCompressor deflate, int windowBits, boolean clientContext) {
+    private PerMessageDeflate(WebSocketCompressor deflate, int windowBits, boolean clientContext) {
         this.deflate = deflate;
         this.windowBits = windowBits;
         this.clientContext = clientContext;
@@ -38,7 +38,7 @@ final class PerMessageDeflate {
      *
      * @param offers the values of {@code Sec-WebSocket-Extensions}
      */
-    static @Nullable PerMessageDeflate accept(List<String> offers, MessageCompressor deflate) {
+    static @Nullable PerMessageDeflate accept(List<String> offers, WebSocketCompressor deflate) {
         for (String header : offers) {
             for (String offer : header.split(",", -1)) {
                 PerMessageDeflate accepted = acceptOne(offer, deflate);
@@ -50,7 +50,7 @@ final class PerMessageDeflate {
         return null;
     }
 
-    private static @Nullable PerMessageDeflate acceptOne(String offer, MessageCompressor deflate) {
+    private static @Nullable PerMessageDeflate acceptOne(String offer, WebSocketCompressor deflate) {
         String[] parts = offer.split(";", -1);
         if (!parts[0].strip().equalsIgnoreCase(NAME)) {
             return null;

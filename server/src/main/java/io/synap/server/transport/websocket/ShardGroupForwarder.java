@@ -1,7 +1,7 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -63,7 +63,7 @@ final class ShardGroupForwarder {
     }
 
     /** Keeps the name of a subscription that another group has, or is asked for. */
-    private final class RemoteSubscription implements LiveSubscription {
+    private final class RemoteSubscription implements SubscriptionHandle {
         final String name;
         final int shard;
 
@@ -245,7 +245,8 @@ final class ShardGroupForwarder {
         WebSocketCommandCall call = request.call;
         String opens = Objects.requireNonNullElse(call.subscriptionName(), "");
         link.send(
-                new ForwardingHeader(call.number(), request.shards, reopened, call.ageMillis(), opens), call.encoded());
+                new ForwardedRequestHeader(call.number(), request.shards, reopened, call.ageMillis(), opens),
+                call.encoded());
     }
 
     private void executeHere(ForwardedRequest request) {

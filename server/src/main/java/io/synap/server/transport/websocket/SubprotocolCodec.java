@@ -3,7 +3,7 @@ package io.synap.server.transport.websocket;
 import io.netty.buffer.ByteBuf;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.node.IdempotentRequest;
@@ -41,7 +41,7 @@ public interface SubprotocolCodec {
          * @throws SynapException INVALID_ARGUMENT
          */
         @Nullable
-        IdempotentRequest session(SessionId current);
+        IdempotentRequest session(IdempotencySessionId current);
 
         /**
          * The durability that the command's writes need before its reply.
@@ -59,7 +59,7 @@ public interface SubprotocolCodec {
          *
          * @param current the session that the connection named last
          */
-        byte[] alone(SessionId current);
+        byte[] alone(IdempotencySessionId current);
 
         /** The arguments of short commands in the hivellm/synap-compatible API, which are beside the name. */
         default JsonObjectReader all() {
@@ -73,7 +73,7 @@ public interface SubprotocolCodec {
      * @param session the session of this and later requests; NONE to keep the current one
      * @param requests in the order of execution
      */
-    record Message(SessionId session, List<Request> requests) {}
+    record Message(IdempotencySessionId session, List<Request> requests) {}
 
     /** A large reply that is written in parts. Confined to its event loop. */
     interface Parts {

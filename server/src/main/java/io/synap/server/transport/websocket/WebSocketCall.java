@@ -4,8 +4,8 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.HookNamespaceAuthorizer;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriberSession;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
@@ -53,7 +53,7 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     protected boolean follows(PermissionDomain domain, byte[] name) {
-        LiveSubscription ofPath = connection.pathSubscription();
+        SubscriptionHandle ofPath = connection.pathSubscription();
         return (ofPath != null && ofPath.follows(domain, name))
                 || connection.session().follow(domain, name);
     }

@@ -13,7 +13,7 @@ record WebSocketClientListEntry(WebSocketConnection connection, ProtocolUpgrade 
 
     @Override
     public Map<String, Object> describe(long nowNanos) {
-        ConnectionActivity activity = connection.activity();
+        WebSocketActivityTracker activity = connection.activity();
         Map<String, Object> facts = describeClient(nowNanos);
         facts.put("idle", Math.max(0, nowNanos - activity.receivedNanos()) / NANOS_PER_SECOND);
         facts.put("path", upgrade.template());

@@ -3,12 +3,12 @@ package io.synap.server.transport.websocket;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotentRequest;
@@ -26,11 +26,11 @@ final class WebSocketCommandCall extends WebSocketCall {
     private static final int ATTEMPTS_MAX = 100;
 
     private final SubprotocolCodec.Request request;
-    private final SessionId session;
+    private final IdempotencySessionId session;
     private final long number;
 
     /** Null unless another group has forwarded the request. */
-    private final @Nullable ForwardingHeader forwardingHeader;
+    private final @Nullable ForwardedRequestHeader forwardingHeader;
 
     private long waitedMillis;
     private int attempts;
@@ -74,9 +74,9 @@ final class WebSocketCommandCall extends WebSocketCall {
     WebSocketCommandCall(
             WebSocketConnection connection,
             SubprotocolCodec.Request request,
-            SessionId session,
+            IdempotencySessionId session,
             long number,
-            @Nullable ForwardingHeader forwardingHeader) {
+            @Nullable ForwardedRequestHeader forwardingHeader) {
         super(connection);
         this.request = request;
         this.session = session;
@@ -160,9 +160,9 @@ final class WebSocketCommandCall extends WebSocketCall {
             connect();
         }
         CommandExecutor commands = connection.loop().commands();
-        LiveSubscription own = connection.pathSubscription();
+        SubscriptionHandle own = connection.pathSubscription();
         forPath = own != null && commands.commands().find(command) == null;
-        LiveSubscription.Command ofPath = own != null && forPath ? own.command(command) : null;
+        SubscriptionHandle.Command ofPath = own != null && forPath ? own.command(command) : null;
         IdempotentRequest inSession = request.session(session);
         durability = request.durability();
         published = forPath && connection.dialect() == ApiDialect.SHORT;

@@ -1,7 +1,7 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -30,10 +30,10 @@ final class WebSocketCommandPipeline {
     /** Commands that wait until earlier ones finish. */
     private @Nullable ArrayDeque<Waiting> requests;
     /** The counted memory of running commands; null when there is none. */
-    private @Nullable IdentityHashMap<WebSocketCall, MessageHeapReservation> memory;
+    private @Nullable IdentityHashMap<WebSocketCall, WebSocketHeapReservation> memory;
 
     /** The session that the client named last. */
-    private SessionId session = SessionId.NONE;
+    private IdempotencySessionId session = IdempotencySessionId.NONE;
 
     /** Null unless another group has opened the connection for one of its clients. */
     private final @Nullable ForwardingLinkServer link;
@@ -52,7 +52,7 @@ final class WebSocketCommandPipeline {
     private @Nullable Set<WebSocketCall> deferred;
 
     private record Waiting(
-            SubprotocolCodec.Request request, @Nullable MessageHeapReservation memory) {}
+            SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation memory) {}
 
     WebSocketCommandPipeline(WebSocketConnection connection, boolean forGroup) {
         this.link = forGroup ? new ForwardingLinkServer(connection) : null;
@@ -171,7 +171,7 @@ final class WebSocketCommandPipeline {
             session = read.session();
         }
         int count = read.requests().size();
-        MessageHeapReservation taken = bytes == 0 ? null : new MessageHeapReservation(bytes, count);
+        WebSocketHeapReservation taken = bytes == 0 ? null : new WebSocketHeapReservation(bytes, count);
         if (taken != null && count == 0) {
             taken.release();
         }
@@ -189,8 +189,8 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    private void execute(SubprotocolCodec.Request request, @Nullable MessageHeapReservation taken) {
-        ForwardingHeader forwardingHeader = link == null ? null : link.admit();
+    private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation taken) {
+        ForwardedRequestHeader forwardingHeader = link == null ? null : link.admit();
         if (link == null || forwardingHeader != null) {
             run(new WebSocketCommandCall(connection, request, session, ++executed, forwardingHeader), taken);
         } else if (taken != null) {
@@ -200,15 +200,15 @@ final class WebSocketCommandPipeline {
 
     /** Executes a request that was meant for another group, because its shard is served here by now. */
     void executeAgain(WebSocketCommandCall call) {
-        MessageHeapReservation taken = memory == null ? null : memory.remove(call);
+        WebSocketHeapReservation taken = memory == null ? null : memory.remove(call);
         call.abandon();
         run(call.again(), taken);
     }
 
-    private void run(WebSocketCommandCall call, @Nullable MessageHeapReservation taken) {
+    private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation taken) {
         inFlight++;
         if (taken != null) {
-            IdentityHashMap<WebSocketCall, MessageHeapReservation> all = memory;
+            IdentityHashMap<WebSocketCall, WebSocketHeapReservation> all = memory;
             if (all == null) {
                 all = new IdentityHashMap<>();
                 memory = all;
@@ -300,7 +300,7 @@ final class WebSocketCommandPipeline {
 
     void done(WebSocketCall call) {
         inFlight--;
-        MessageHeapReservation taken = memory == null ? null : memory.remove(call);
+        WebSocketHeapReservation taken = memory == null ? null : memory.remove(call);
         if (taken != null) {
             taken.commandDone();
         }
@@ -344,7 +344,7 @@ final class WebSocketCommandPipeline {
         }
         if (large == null) {
             connection.output().answer(call.out());
-            if (call.out().size() > ConnectionActivity.SPARED_BYTES) {
+            if (call.out().size() > WebSocketActivityTracker.SPARED_BYTES) {
                 connection.accountLargeReply();
             }
         } else {
@@ -387,7 +387,7 @@ final class WebSocketCommandPipeline {
     /** A command that waits for a hook keeps its message after the client has left, so it counts until then. */
     private void releaseMemory() {
         if (memory != null && awaitingHook == 0) {
-            memory.values().forEach(MessageHeapReservation::release);
+            memory.values().forEach(WebSocketHeapReservation::release);
         }
     }
 }

@@ -8,9 +8,9 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.dispatch.ConnectionEventSink;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.hook.HookClient;
@@ -45,11 +45,11 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     private final ChannelHandlerContext context;
     private final WebSocketOutput output;
     private final ClosingHandshake closing;
-    private final ConnectionActivity activity;
+    private final WebSocketActivityTracker activity;
     private final WebSocketCommandPipeline commands;
-    private final EventFlowControl events;
+    private final WebSocketFlowControl events;
 
-    private @Nullable ConnectionEventSink pathSink;
+    private @Nullable ConnectionSubscriptionSink pathSink;
     private ApiDialect dialect = ApiDialect.REST;
 
     private long bytesAfterTurn;
@@ -78,8 +78,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
         this.closing = new ClosingHandshake(context, output);
         this.commands = new WebSocketCommandPipeline(this, forGroup);
-        this.events = new EventFlowControl(this);
-        this.activity = new ConnectionActivity(loop.settings(), System.nanoTime());
+        this.events = new WebSocketFlowControl(this);
+        this.activity = new WebSocketActivityTracker(loop.settings(), System.nanoTime());
     }
 
     /** Answers the handshake, and opens the path's subscription if it has one. */
@@ -89,7 +89,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             upgrade.hookSession(hookClient, exchange);
         }
         WebSocketCall call =
-                path == null ? ConnectHookCall.ifDue(this) : new PathSubscribeCall(this, path, query, exchange);
+                path == null ? ConnectHookCall.ifDue(this) : new WebSocketUrlSubscribeCall(this, path, query, exchange);
         // Commands wait for this call.
         if (call != null) {
             commands.subscriptionOpening();
@@ -122,7 +122,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return commands;
     }
 
-    EventFlowControl events() {
+    WebSocketFlowControl events() {
         return events;
     }
 
@@ -153,8 +153,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** The subscription of the connection's path; null on {@code /ws}. */
     @Nullable
-    LiveSubscription pathSubscription() {
-        ConnectionEventSink own = pathSink;
+    SubscriptionHandle pathSubscription() {
+        ConnectionSubscriptionSink own = pathSink;
         return own == null ? null : own.subscription();
     }
 
@@ -173,7 +173,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         loop.commands().runner().beginBatch();
         try {
             input.add(in);
-        } catch (ProtocolViolation violation) {
+        } catch (WebSocketProtocolException violation) {
             violated(violation);
         } catch (Throwable fault) {
             failed(fault);
@@ -231,13 +231,17 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     /** Whether further commands must wait. */
     boolean isBlocked() {
         long unreadMax = loop.budget().isNearlyFull()
-                ? ConnectionActivity.SPARED_BYTES / 2
+                ? WebSocketActivityTracker.SPARED_BYTES / 2
                 : loop.settings().outputBytesMax() / 2;
         return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
     }
 
     /** The path's subscription is open. */
-    void opened(PathSubscribeCall call, ConnectionEventSink outlet, SubscriptionEvent connected, long position) {
+    void opened(
+            WebSocketUrlSubscribeCall call,
+            ConnectionSubscriptionSink outlet,
+            SubscriptionEvent connected,
+            long position) {
         commands.opened(call);
         if (isClosing()) {
             outlet.close();
@@ -286,7 +290,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
                 input.read();
             }
             events.resumeStarved();
-        } catch (ProtocolViolation violation) {
+        } catch (WebSocketProtocolException violation) {
             violated(violation);
         } catch (Throwable fault) {
             failed(fault);
@@ -334,15 +338,15 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         long before = bytesAfterTurn;
         long now = activity.heldBytes();
         bytesAfterTurn = now;
-        hasLargeReply &= output.bytes() > ConnectionActivity.SPARED_BYTES;
-        boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > ConnectionActivity.SPARED_BYTES;
+        hasLargeReply &= output.bytes() > WebSocketActivityTracker.SPARED_BYTES;
+        boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > WebSocketActivityTracker.SPARED_BYTES;
         if (!isUnadmitted || hasLargeReply || now <= before || closing.isStarted()) {
             return;
         }
         WebSocketSettings settings = loop.settings();
         if (now > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
             slow("websocket.output_bytes_max is exceeded");
-        } else if (now > ConnectionActivity.SPARED_BYTES && loop.budget().isExceeded()) {
+        } else if (now > WebSocketActivityTracker.SPARED_BYTES && loop.budget().isExceeded()) {
             slow("websocket.buffers_bytes_max is exceeded");
         }
     }
@@ -410,7 +414,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         close(CloseCode.SLOW_CONSUMER, reason);
     }
 
-    private void violated(ProtocolViolation violation) {
+    private void violated(WebSocketProtocolException violation) {
         LOG.debug("WebSocket {}: {}", upgrade.id(), violation.reason());
         close(violation.code(), violation.reason());
         // Later input cannot be parsed.
@@ -433,7 +437,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     /** Cancels everything that is done for the client. */
     private void cancelAll() {
         session.close();
-        ConnectionEventSink own = pathSink;
+        ConnectionSubscriptionSink own = pathSink;
         pathSink = null;
         if (own != null) {
             own.close();
@@ -475,7 +479,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         upgrade.closed(listed);
     }
 
-    ConnectionActivity activity() {
+    WebSocketActivityTracker activity() {
         return activity;
     }
 

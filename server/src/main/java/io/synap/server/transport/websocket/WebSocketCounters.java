@@ -3,7 +3,7 @@ package io.synap.server.transport.websocket;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.SubscriptionMetrics;
 import io.synap.server.core.metrics.EventLoopCounters;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -70,7 +70,7 @@ public final class WebSocketCounters implements SubscriptionMetrics {
     }
 
     void refused(ErrorCode code) {
-        if (TrafficSource.isUnavailable(code)) {
+        if (RequestMetricSource.isUnavailable(code)) {
             cells.add(Counter.UNAVAILABLE, 1);
         }
     }

@@ -2,9 +2,9 @@ package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
-import io.synap.protocol.command.Route;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandExecutor;
@@ -51,7 +51,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> largeScratch = new IdentityHashMap<>();
     private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
-    private @Nullable MessageCompressor deflate;
+    private @Nullable WebSocketCompressor deflate;
     private boolean turning;
     private @Nullable Promise<Void> stopped;
 
@@ -59,7 +59,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     public WebSocketEndpoint(
             Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketCounters metrics) {
         this.loop = loop;
-        this.codecs = List.of(new JsonCodec(isMember()), new ProtoCodec());
+        this.codecs = List.of(new WebSocketJsonCodec(isMember()), new WebSocketProtoCodec());
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;
@@ -74,19 +74,19 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 routes,
                 new HttpRoute(
                         "server.connect",
-                        Route.get("/ws").about("Commands and subscriptions."),
+                        CommandRoute.get("/ws").about("Commands and subscriptions."),
                         exchange -> upgrade(exchange, null, FieldSchema.NONE, false)));
         if (settings.echo()) {
             add(
                     routes,
                     new HttpRoute(
                             "server.connect",
-                            Route.get("/ws/echo").about("Sends back each message."),
+                            CommandRoute.get("/ws/echo").about("Sends back each message."),
                             exchange -> upgrade(exchange, null, FieldSchema.NONE, true)));
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = path.query().and(CommonFields.CREDIT.optional());
+                FieldSchema query = path.query().and(CommonCommandFields.CREDIT.optional());
                 add(
                         routes,
                         new HttpRoute(path.command(), path.route(), exchange -> upgrade(exchange, path, query, false))
@@ -107,8 +107,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private static void add(List<HttpRoute> routes, HttpRoute route) {
         routes.add(route);
-        if (!route.template().startsWith(Route.PREFIX)) {
-            routes.add(route.at(Route.PREFIX + route.template()));
+        if (!route.template().startsWith(CommandRoute.PREFIX)) {
+            routes.add(route.at(CommandRoute.PREFIX + route.template()));
         }
     }
 
@@ -140,10 +140,10 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         connection.open(response, path, query, exchange);
     }
 
-    private MessageCompressor deflate() {
-        MessageCompressor shared = deflate;
+    private WebSocketCompressor deflate() {
+        WebSocketCompressor shared = deflate;
         if (shared == null) {
-            shared = new MessageCompressor();
+            shared = new WebSocketCompressor();
             deflate = shared;
         }
         return shared;
@@ -268,7 +268,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         loop.vertx().setTimer(STOP_MILLIS_MAX, timer -> promise.tryComplete());
         return promise.future().onComplete(done -> {
-            MessageCompressor shared = deflate;
+            WebSocketCompressor shared = deflate;
             deflate = null;
             if (shared != null) {
                 shared.close();

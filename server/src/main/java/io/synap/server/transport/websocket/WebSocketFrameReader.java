@@ -35,7 +35,7 @@ final class WebSocketFrameReader {
     private static final byte[] NOTHING = new byte[0];
     private static final int HEADER_BYTES_MAX = 14;
     /** The bytes of an announced message that are allocated in advance. */
-    private static final int TRUSTED_BYTES = 16 * 1024;
+    private static final int PREALLOCATED_BYTES = 16 * 1024;
 
     private static final int NO_MESSAGE = 0;
 
@@ -73,7 +73,7 @@ final class WebSocketFrameReader {
     /**
      * Reads all frames, or until the receiver accepts no more. The rest stays in the buffer.
      *
-     * @throws ProtocolViolation if the client breaks the protocol
+     * @throws WebSocketProtocolException if the client breaks the protocol
      */
     void read(ByteBuf in, Receiver receiver) {
         while (true) {
@@ -169,7 +169,7 @@ final class WebSocketFrameReader {
         int kind = first & 0x0f;
         if (kind != WebSocketFrameHeader.CONTINUATION) {
             if (!receiver.understands(kind == WebSocketFrameHeader.BINARY)) {
-                throw new ProtocolViolation(
+                throw new WebSocketProtocolException(
                         CloseCode.UNSUPPORTED_DATA,
                         kind == WebSocketFrameHeader.BINARY
                                 ? "binary messages need the subprotocol synap.v1.proto"
@@ -180,7 +180,7 @@ final class WebSocketFrameReader {
             text = Utf8.ACCEPT;
         }
         if (size + length > messageBytesMax) {
-            throw new ProtocolViolation(
+            throw new WebSocketProtocolException(
                     CloseCode.TOO_BIG, "larger than " + messageBytesMax + " bytes (websocket.message_bytes_max)");
         }
         left = (int) length;
@@ -206,7 +206,7 @@ final class WebSocketFrameReader {
     private void reserve(int readable) {
         int needed = size + Math.min(left, Math.max(readable, 1));
         if (needed > content.length) {
-            int doubled = (int) Math.min(messageBytesMax, Math.max(content.length * 2L, TRUSTED_BYTES));
+            int doubled = (int) Math.min(messageBytesMax, Math.max(content.length * 2L, PREALLOCATED_BYTES));
             content = Arrays.copyOf(content, Math.max(needed, Math.min(size + left, doubled)));
         }
     }
@@ -305,11 +305,11 @@ final class WebSocketFrameReader {
         receiver.message(binary, whole);
     }
 
-    private static ProtocolViolation violation(String reason) {
-        return new ProtocolViolation(CloseCode.PROTOCOL_ERROR, reason);
+    private static WebSocketProtocolException violation(String reason) {
+        return new WebSocketProtocolException(CloseCode.PROTOCOL_ERROR, reason);
     }
 
-    private static ProtocolViolation notText() {
-        return new ProtocolViolation(CloseCode.INVALID_DATA, "the text is not UTF-8");
+    private static WebSocketProtocolException notText() {
+        return new WebSocketProtocolException(CloseCode.INVALID_DATA, "the text is not UTF-8");
     }
 }

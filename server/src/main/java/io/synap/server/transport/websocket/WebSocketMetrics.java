@@ -2,13 +2,13 @@ package io.synap.server.transport.websocket;
 
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.PerEventLoopMetrics;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import io.synap.server.transport.websocket.WebSocketCounters.Counter;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** The metrics of WebSockets, summed over the event loops. Thread-safe. */
-public final class WebSocketMetrics implements TrafficSource {
+public final class WebSocketMetrics implements RequestMetricSource {
     private final PerEventLoopMetrics<WebSocketCounters> counters = new PerEventLoopMetrics<>(WebSocketCounters::new);
 
     /** Counters for one more event loop. */

@@ -94,7 +94,7 @@ final class WebSocketOutput {
         this.codec = codec;
         this.deflation = deflation;
         this.drain = drain;
-        context.channel().config().setWriteBufferWaterMark(EventFlowControl.UNSENT);
+        context.channel().config().setWriteBufferWaterMark(WebSocketFlowControl.UNSENT);
     }
 
     /** All unsent bytes, including those in the socket's queue. */

@@ -2,7 +2,7 @@ package io.synap.server.transport.websocket;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.dispatch.ConnectionEventSink;
+import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.SubscriberConnection;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionMetrics;
@@ -58,17 +58,17 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
     }
 
     @Override
-    public void resumeWhenWritable(ConnectionEventSink outlet) {
+    public void resumeWhenWritable(ConnectionSubscriptionSink outlet) {
         connection.events().resumeWhenWritable(outlet);
     }
 
     @Override
-    public void resumeLater(ConnectionEventSink outlet) {
+    public void resumeLater(ConnectionSubscriptionSink outlet) {
         connection.events().resumeLater(outlet);
     }
 
     @Override
-    public void event(ConnectionEventSink outlet, SubscriptionEvent event) {
+    public void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event) {
         connection.events().event(outlet.head(), event);
     }
 

@@ -20,11 +20,11 @@ import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.MiningControlMessage;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.logs.store.WorkerControlEvent;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
@@ -51,7 +51,7 @@ class ProjectLogConsumerTest {
 
     private static SynapServer server;
     private static SynapClient client;
-    private static ProjectRooms rooms;
+    private static LogProjectRooms rooms;
 
     private final LogAnalysisCounters counters = new LogAnalysisCounters();
 
@@ -60,7 +60,7 @@ class ProjectLogConsumerTest {
         server = SynapServer.start(SynapConfig.load(
                 null, Map.of(), List.of("http.enabled=false", "resp.enabled=false", "persistence.enabled=false")));
         client = SynapClient.over(server.transport(), new ClientOptions());
-        rooms = new ProjectRooms(client, "shop");
+        rooms = new LogProjectRooms(client, "shop");
     }
 
     @AfterAll
@@ -105,7 +105,7 @@ class ProjectLogConsumerTest {
         long seed = Long.getLong("synap.seed", System.nanoTime());
         LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
         Random random = new Random(seed);
-        ProjectRooms faulty = new ProjectRooms(
+        LogProjectRooms faulty = new LogProjectRooms(
                 SynapClient.over(new FailingTransport(server.transport(), random), new ClientOptions()), "shop");
         Map<Integer, ProjectLogConsumer> consumers = new HashMap<>();
         List<String> sent = new ArrayList<>();
@@ -116,7 +116,7 @@ class ProjectLogConsumerTest {
             send("source" + random.nextInt(3), lines);
             sent.addAll(lines);
             if (random.nextInt(60) == 0) {
-                control(WorkerControlEvent.REMINE, "");
+                control(MiningControlMessage.REMINE, "");
             }
             int one = random.nextInt(2);
             try {
@@ -229,7 +229,7 @@ class ProjectLogConsumerTest {
     void readerFindsTheCheckpointAlsoIfItIsNotTheLastEvent() {
         send("app", List.of("a line"));
         finish(consumer(MEMORY));
-        rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(ProjectRooms.PATTERN));
+        rooms.state().publish(NewEvent.of("{}".getBytes(UTF_8)).type(LogProjectRooms.PATTERN));
 
         assertThat(rooms.checkpoint().lines()).isOne();
         assertThat(rooms.sources()).containsOnlyKeys("app");
@@ -240,7 +240,7 @@ class ProjectLogConsumerTest {
         send("kept", List.of("first"));
         send("purged", List.of("second"));
         send("kept", List.of("third"));
-        control(WorkerControlEvent.PURGE_SOURCE, "purged");
+        control(MiningControlMessage.PURGE_SOURCE, "purged");
         finish(consumer(MEMORY));
 
         assertThat(bodies()).containsExactly("first", "third");
@@ -284,7 +284,7 @@ class ProjectLogConsumerTest {
         var _ = rooms.append(List.of(batch.toEvent()), false);
     }
 
-    private void control(WorkerControlEvent kind, String data) {
+    private void control(MiningControlMessage kind, String data) {
         var _ = rooms.control(kind, data.getBytes(UTF_8), Duration.ZERO);
     }
 

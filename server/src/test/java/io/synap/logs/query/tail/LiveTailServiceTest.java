@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.LogRecordQuery;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
@@ -44,7 +44,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aSlowQueryLetsOtherWorkRunAndLosesNothing(boolean isPast) throws InterruptedException {
-        ProjectRooms rooms = server.store().rooms(project);
+        LogProjectRooms rooms = server.store().rooms(project);
         var before = rooms.records().info();
         server.post("/api/v1/projects/" + project + "/logs", "INFO a\nINFO b\nINFO c\nINFO d\n")
                 .ok();
@@ -55,7 +55,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
         List<String> steps = new CopyOnWriteArrayList<>();
 
         try (LiveTailService tails = new LiveTailService(server::store)) {
-            LiveTailSubscription.Form slow = new LiveTailSubscription.Form() {
+            LiveTailSubscription.RecordFormat slow = new LiveTailSubscription.RecordFormat() {
                 @Override
                 public byte @Nullable [] json(LogRecordQuery.Found record) {
                     steps.add(record.entry().message());
@@ -73,7 +73,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
             next(tails.open(
                     project,
                     SnakeCaseJson.MAPPER.createObjectNode(),
-                    new TailCursor(before.epoch(), start, 0),
+                    new LiveTailCursor(before.epoch(), start, 0),
                     () -> slow,
                     this));
         }
@@ -85,7 +85,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
 
     @Test
     void largeBatchesDoNotWaitOnTheHeapAndAreReadAgain() throws InterruptedException {
-        ProjectRooms rooms = server.store().rooms(project);
+        LogProjectRooms rooms = server.store().rooms(project);
         var records = rooms.records().info();
         byte[] noise = new byte[45_000];
         new Random(1).nextBytes(noise);
@@ -97,12 +97,15 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
 
         try (LiveTailService tails = new LiveTailService(server::store)) {
             LiveTailSubscription tail = tails.open(
-                    project, SnakeCaseJson.MAPPER.createObjectNode(), new TailCursor(records.epoch(), first, 0), this);
+                    project,
+                    SnakeCaseJson.MAPPER.createObjectNode(),
+                    new LiveTailCursor(records.epoch(), first, 0),
+                    this);
             assertThat(next(tail)).containsExactly(records.epoch() + "-" + (first + 1) + "-0");
 
             // The second batch arrives, and leaves because the client does not ask for it.
-            Eventually.until(() -> tails.inboxBytes.get() > 0 || System.nanoTime() - firstCheck > 0);
-            Eventually.until(() -> tails.inboxBytes.get() == 0);
+            Eventually.until(() -> tails.bufferedBytes.get() > 0 || System.nanoTime() - firstCheck > 0);
+            Eventually.until(() -> tails.bufferedBytes.get() == 0);
 
             assertThat(next(tail)).containsExactly(records.epoch() + "-" + (first + 2) + "-0");
             tail.close();

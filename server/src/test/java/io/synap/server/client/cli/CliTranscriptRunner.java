@@ -1,10 +1,10 @@
 package io.synap.server.client.cli;
 
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
@@ -25,7 +25,7 @@ final class CliTranscriptRunner implements AutoCloseable {
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
     private final Map<String, String> environment;
-    private final ClientConnectionCache connections = new ClientConnectionCache();
+    private final CliClientCache connections = new CliClientCache();
 
     CliTranscriptRunner(int port) {
         this(port, Map.of());
@@ -74,10 +74,10 @@ final class CliTranscriptRunner implements AutoCloseable {
     }
 
     private CommandLine newLine(OutputStream out, OutputStream err, String in, String... words) {
-        CommandLine line = new CommandLine(new SynapCommand());
-        ClientCommands.addTo(
+        CommandLine line = new CommandLine(new RootCliCommand());
+        CliCommandRegistry.addTo(
                 line,
-                new CommandContext(
+                new CliContext(
                         new ByteArrayInputStream(in.getBytes(StandardCharsets.UTF_8)),
                         out,
                         err,

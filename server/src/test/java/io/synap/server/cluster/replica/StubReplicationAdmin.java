@@ -11,8 +11,8 @@ import java.util.concurrent.CompletionStage;
 /** The replication of a server that has no replicas, and finds no primary. Thread-safe. */
 public final class StubReplicationAdmin implements ReplicationAdmin {
     @Override
-    public ReplicationState state() {
-        return new ReplicationState(ReplicationRole.PRIMARY, null, 0, 0, List.of(), null, new ClientPorts(0, 0));
+    public ReplicationStatusReport state() {
+        return new ReplicationStatusReport(ReplicationRole.PRIMARY, null, 0, 0, List.of(), null, new ClientPorts(0, 0));
     }
 
     @Override

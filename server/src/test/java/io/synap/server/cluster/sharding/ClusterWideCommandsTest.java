@@ -396,7 +396,7 @@ class ClusterWideCommandsTest {
             "queue_depth.*leaving", "stream_buffer_size.*leaving", "kv_keys_total.shard=." + shard + ".. 1"
         };
         assertThat(gauges).allSatisfy(each -> assertThat(metrics()).containsPattern(each));
-        new MigrationCommitter(groups.node(1))
+        new ShardMigrationCommitter(groups.node(1))
                 .setPlacement(shard, ShardPlacement.FIRST, new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
         assertThat(gauges).allSatisfy(each -> assertThat(metrics()).doesNotContainPattern(each));
     }

@@ -168,7 +168,7 @@ class ShardMigrationTest {
 
     @Test
     void everyKindOfDataMovesAndReturns() {
-        String large = "x".repeat(3 * MigrationCommitter.CHUNK_BYTES_MAX);
+        String large = "x".repeat(3 * ShardMigrationCommitter.CHUNK_BYTES_MAX);
         groups.call(1, "SET", "{a}key", "value", "EX", "1000");
         groups.call(1, "SET", "{a}large", large);
         String fill = "redis.call('select', 3) for i = 1, 2000 do redis.call('zadd', KEYS[1], i, i) end";
@@ -338,7 +338,7 @@ class ShardMigrationTest {
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         Shard former = groups.node(1).engine().shard(shard);
-        MigrationCommitter writer = new MigrationCommitter(groups.node(1));
+        ShardMigrationCommitter writer = new ShardMigrationCommitter(groups.node(1));
         groups.call(1, "SET", "{j1}key", "before");
 
         writer.setPlacement(shard, ShardPlacement.FIRST, leaving);
@@ -358,13 +358,13 @@ class ShardMigrationTest {
         int shard = TwoGroupCluster.shardOf("k1");
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         groups.move("{k1}", 2);
-        new MigrationCommitter(groups.node(1)).setPlacement(shard, away, ShardPlacement.FIRST);
+        new ShardMigrationCommitter(groups.node(1)).setPlacement(shard, away, ShardPlacement.FIRST);
         Eventually.until(() -> groups.node(1).engine().shard(shard).placement().equals(away));
 
         assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1}")).isEqualTo("200 {\"shards\":0}");
         assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1,\"lost\":[2]}"))
                 .contains("is not lost");
-        new MigrationCommitter(groups.node(2))
+        new ShardMigrationCommitter(groups.node(2))
                 .setPlacement(shard, new ShardPlacement(State.SERVED, 0, 1), new ShardPlacement(State.AWAY, 1, 0));
         assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1}")).isEqualTo("200 {\"shards\":1}");
         assertThat(groups.call(1, "SET", "{k1}key", "value")).isEqualTo("OK");

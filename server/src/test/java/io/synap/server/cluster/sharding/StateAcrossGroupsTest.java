@@ -2,8 +2,8 @@ package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.backup.Backup;
-import io.synap.replication.backup.Restore;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.server.Eventually;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ class StateAcrossGroupsTest {
     void restoreOfGroupOneKeepsLaterLibraries() throws Exception {
         try (TwoGroupCluster groups = new TwoGroupCluster(folder).join()) {
             groups.stop(1);
-            Backup.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("backup"));
+            BackupCreator.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("backup"));
             groups.start(1);
             groups.awaitLeader(1);
             groups.awaitKnown();
@@ -59,7 +59,8 @@ class StateAcrossGroupsTest {
             groups.stop(1);
 
             Path restored = folder.resolve("restored");
-            Restore.restore(folder.resolve("backup"), restored, new DiskFileStore(), Clock.systemUTC(), new Random(1));
+            BackupRestorer.restore(
+                    folder.resolve("backup"), restored, new DiskFileStore(), Clock.systemUTC(), new Random(1));
             groups.start(1, "persistence.dir=" + restored, "cluster.keep_data=true");
             groups.awaitLeader(1);
             load(groups, 1, "latest", "here");

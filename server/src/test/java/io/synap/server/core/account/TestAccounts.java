@@ -13,7 +13,7 @@ public final class TestAccounts {
     public static AccountAuthenticator of(DataNode node) {
         SecureRandom random = new SecureRandom();
         return new AccountAuthenticator(
-                new RecordAccountStore(node),
+                new SystemRecordAccountStore(node),
                 new JwtCodec(SecretFile.random(random), 60, 60, Clock.systemUTC()),
                 Optional.empty(),
                 true,

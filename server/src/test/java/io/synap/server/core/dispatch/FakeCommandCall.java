@@ -72,7 +72,7 @@ public final class FakeCommandCall implements CommandCall {
     }
 
     @Override
-    public void defer(IncrementalReply slice) {
+    public void defer(SlicedReplyWriter slice) {
         throw new UnsupportedOperationException();
     }
 

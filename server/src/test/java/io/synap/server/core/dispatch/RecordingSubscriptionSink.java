@@ -23,7 +23,7 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
     private final AtomicInteger room = new AtomicInteger();
     private volatile @Nullable ErrorCode reason;
     private volatile long awaited;
-    private @Nullable LiveSubscription subscription;
+    private @Nullable SubscriptionHandle subscription;
 
     public RecordingSubscriptionSink(EventExecutor loop, int room) {
         this(loop, room, event -> {});
@@ -42,8 +42,8 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
     }
 
     /** Subscribes by a JSON object of arguments, with ' for ". */
-    public LiveSubscription open(SubscriptionSource source, String arguments) {
-        LiveSubscription opened = on(loop, () -> source.open(new FakeCommandCall(arguments), this));
+    public SubscriptionHandle open(SubscriptionSource source, String arguments) {
+        SubscriptionHandle opened = on(loop, () -> source.open(new FakeCommandCall(arguments), this));
         subscription = opened;
         run(opened::resume);
         return opened;
@@ -57,7 +57,7 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
     public void give(int more) {
         run(() -> {
             boolean none = room.getAndAdd(more) == 0;
-            LiveSubscription own = subscription;
+            SubscriptionHandle own = subscription;
             if (none && own != null) {
                 own.resume();
             }
@@ -65,7 +65,7 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
     }
 
     public void close() {
-        LiveSubscription own = subscription;
+        SubscriptionHandle own = subscription;
         if (own != null) {
             run(own::close);
         }

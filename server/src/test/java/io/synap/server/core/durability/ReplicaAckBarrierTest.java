@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 final class ReplicaAckBarrierTest {
     @Test
     void waitersAreLimitedAndForgottenWhenTheyAreCancelled() {
-        try (StorageEngine engine = new StorageEngine(new EngineOptions(1, AccessTracking.LRU, 1 << 20))) {
-            MemoryBudget budget = new MemoryBudget(engine::usedBytes, 1 << 30, EvictionPolicy.NOEVICTION);
+        try (StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20))) {
+            DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 1 << 30, EvictionPolicy.NOEVICTION);
             DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
             ReplicaAckBarrier gate = new ReplicaAckBarrier(node, Runnable::run);
             List<ReplicaAckBarrier.Waiter> waiters = new ArrayList<>();

@@ -12,15 +12,15 @@ public final class FakeHeap implements AutoCloseable {
     private final AtomicLong garbage = new AtomicLong();
     private final AtomicLong nanos = new AtomicLong();
     private final AtomicInteger fullCollections = new AtomicInteger();
-    private final HeapLimit limit;
+    private final RetainedHeapLimit limit;
 
     public FakeHeap() {
         this(false);
     }
 
     FakeHeap(boolean ofMember) {
-        limit = new HeapLimit(100 * MB, ofMember, () -> live.get() + garbage.get(), this::collect, nanos::get);
-        HeapLimit.install(limit);
+        limit = new RetainedHeapLimit(100 * MB, ofMember, () -> live.get() + garbage.get(), this::collect, nanos::get);
+        RetainedHeapLimit.install(limit);
     }
 
     private void collect() {
@@ -47,6 +47,6 @@ public final class FakeHeap implements AutoCloseable {
 
     @Override
     public void close() {
-        HeapLimit.install(null);
+        RetainedHeapLimit.install(null);
     }
 }

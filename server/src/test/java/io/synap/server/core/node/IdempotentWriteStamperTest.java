@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
 import java.time.Clock;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 
 /** Deduplication of a session's requests. */
 final class IdempotentWriteStamperTest {
-    private static final SessionId SESSION = new SessionId(7, 7);
+    private static final IdempotencySessionId SESSION = new IdempotencySessionId(7, 7);
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
-    private final MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
+    private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
     private final ShardAccessor access = node.newAccess();
 
@@ -111,7 +111,7 @@ final class IdempotentWriteStamperTest {
         within(1);
         assertThat(writeAll(false, "a", "b")).isTrue();
         // Only the shard of one of them is so far ahead that it does not remember the number any more.
-        within(SessionLimits.WINDOW + 2L);
+        within(IdempotencyLimits.WINDOW + 2L);
         assertThat(write("a").applied()).isTrue();
         within(2);
         assertThat(refusal(() -> writeAll(false, "b", "a"))).isEqualTo(ErrorCode.SESSION_NUMBER_PASSED);
@@ -145,7 +145,7 @@ final class IdempotentWriteStamperTest {
     @Test
     void aRequestHasABoundOfOperations() {
         OperationBatch batch = new OperationBatch();
-        for (int i = 0; i <= SessionLimits.PART_MAX; i++) {
+        for (int i = 0; i <= IdempotencyLimits.PART_MAX; i++) {
             batch.add(append("k" + i % 100));
         }
         within(1);

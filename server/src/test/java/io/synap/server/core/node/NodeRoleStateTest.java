@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -42,7 +42,7 @@ final class NodeRoleStateTest {
     private static final Bytes GROUP = Bytes.utf8("workers");
 
     private final SteppedClock clock = new SteppedClock();
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
 
     @AfterEach
     void close() {
@@ -53,8 +53,8 @@ final class NodeRoleStateTest {
         return new DataNode(engine, null, false, budget(0), clock, new SplittableRandom(1));
     }
 
-    private MemoryBudget budget(long bytesMax) {
-        return new MemoryBudget(engine::usedBytes, bytesMax, EvictionPolicy.ALLKEYS_LRU);
+    private DataMemoryBudget budget(long bytesMax) {
+        return new DataMemoryBudget(engine::usedBytes, bytesMax, EvictionPolicy.ALLKEYS_LRU);
     }
 
     private static OperationOutcome write(ShardAccessor access, Operation operation) {

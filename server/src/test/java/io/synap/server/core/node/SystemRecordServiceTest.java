@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.record.SystemRecordState;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -16,7 +16,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
 import io.synap.server.data.feed.BlockingFsyncFileStore;
@@ -47,12 +47,12 @@ final class SystemRecordServiceTest {
     /** A node that syncs each write. Closed by one thread. */
     private record Server(StorageEngine engine, NodePersistence persistence, DataNode node) implements Closeable {
         static Server open(Path folder, FileStore files) throws IOException {
-            StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
-            LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, 1 << 20, 64L << 20, 1000);
+            StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
+            WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 64 << 10, 8, 1 << 20, 64L << 20, 1000);
             PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
             NodePersistence persistence =
                     NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
-            MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
+            DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
             DataNode node =
                     new DataNode(engine, persistence.log(), true, budget, Clock.systemUTC(), new SplittableRandom(1));
             return new Server(engine, persistence, node);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
@@ -42,8 +42,8 @@ final class WriteAdmissionControlTest {
     private static final Bytes ROOM = Bytes.utf8("room");
     private static final Bytes GROUP = Bytes.utf8("group");
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, VALUE_BYTES_MAX));
-    private final MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, VALUE_BYTES_MAX));
+    private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
     private final ShardAccessor access = node.newAccess();
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.transport.resp.BlockingFileStore;
@@ -35,7 +35,7 @@ class NotificationsAfterFsyncTest {
     private final List<NodePersistence> opened = new ArrayList<>();
 
     private RespTestServer start() {
-        LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 1 << 20, 32 << 10, 8, 64L << 20, 64L << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 20, 32 << 10, 8, 64L << 20, 64L << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         return RespTestServer.gated(engine -> {
             try {

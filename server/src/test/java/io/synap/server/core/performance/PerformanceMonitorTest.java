@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.extension.metrics.ServerMetricSource.Metric;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.metrics.HistogramSnapshot;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import java.time.Clock;
 import java.util.Collections;
 import java.util.List;
@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Test;
 
 /** With the default settings, and a server that the test plays. */
 class PerformanceMonitorTest {
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 16 << 20));
     private final DataNode node = new DataNode(
             engine,
             null,
             false,
-            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final FakePerformanceProbe server = new FakePerformanceProbe();

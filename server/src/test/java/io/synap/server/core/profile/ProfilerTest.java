@@ -78,7 +78,7 @@ class ProfilerTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void recordingHasOnlySamples(JfrSampler sampler, @TempDir Path folder) throws IOException {
+    void recordingHasOnlySamples(JfrSampleType sampler, @TempDir Path folder) throws IOException {
         Path file = folder.resolve("recording.jfr");
         RecordedProfile profile = new RecordedProfile(sampler);
         try (Recording recording = new Recording()) {
@@ -92,7 +92,7 @@ class ProfilerTest {
         }
         assertThat(RecordingFile.readAllEvents(file))
                 .extracting(event -> event.getEventType().getName())
-                .isSubsetOf(sampler.event(), JfrSampler.LOST);
+                .isSubsetOf(sampler.event(), JfrSampleType.LOST);
         profile.read(file);
     }
 }

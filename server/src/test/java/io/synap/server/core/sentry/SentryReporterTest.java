@@ -3,7 +3,7 @@ package io.synap.server.core.sentry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.alerting.notification.AlertOrigin;
+import io.synap.alerting.notification.AlertNotificationPolicy;
 import io.synap.alerting.notification.AlertTransition;
 import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.server.Eventually;
@@ -59,7 +59,8 @@ class SentryReporterTest {
     private void alerts(int count, String status, @Nullable String suppressed) {
         AlertTransition change = new AlertTransition(
                 status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed);
-        AlertOrigin rule = new AlertOrigin("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
+        AlertNotificationPolicy rule =
+                new AlertNotificationPolicy("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
         sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0)
                 .firing());
     }

@@ -7,15 +7,15 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.api.StatefulRedisConnection;
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.client.tls.TlsFiles;
 import io.synap.server.Eventually;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -174,19 +174,19 @@ class TlsTest {
         String resp = "rediss://localhost:" + respPort();
         String file = authority.authority().toString();
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        try (CommandContext here = new CommandContext(
+        try (CliContext here = new CliContext(
                 InputStream.nullInputStream(),
                 printed,
                 printed,
                 TerminalInfo.NONE,
                 Map.of("SYNAP_SERVER", http, "SYNAP_CACERT", file),
-                new ClientConnectionCache())) {
+                new CliClientCache())) {
             for (List<String> words : List.of(
                     List.of("kv", "set", "a", "1"),
                     List.of("health", "--cacert", file),
                     List.of("config", "get", "maxmemory", "--resp", resp))) {
-                CommandLine line = new CommandLine(new SynapCommand());
-                ClientCommands.addTo(line, here);
+                CommandLine line = new CommandLine(new RootCliCommand());
+                CliCommandRegistry.addTo(line, here);
                 assertThat(line.execute(words.toArray(String[]::new)))
                         .as(printed.toString(StandardCharsets.UTF_8))
                         .isZero();

@@ -141,8 +141,8 @@ final class ProtoResultEncoderTest {
     void bytesThatAreNoTextKeepTheirPlainName() {
         NativeByteString bytes = new NativeByteString().set(new byte[] {(byte) 0xff, 0});
         out.begin(1).beginObject();
-        ValueJson.field(out, "value", bytes.address(), bytes.length());
-        ValueJson.key(out, bytes);
+        ValueJsonCodec.field(out, "value", bytes.address(), bytes.length());
+        ValueJsonCodec.key(out, bytes);
         out.endObject();
         assertThat(RandomValues.tree(answered()).toString()).isEqualTo("{\"value\":\"/wA=\",\"key\":\"/wA=\"}");
     }
@@ -150,7 +150,7 @@ final class ProtoResultEncoderTest {
     @Test
     void storedJsonStaysJsonText() {
         NativeByteString text = new NativeByteString().set("{\"a\": 1.50}");
-        ValueJson.natural(out.begin(1), text.address(), text.length());
+        ValueJsonCodec.natural(out.begin(1), text.address(), text.length());
         assertThat(answered().getJson()).isEqualTo("{\"a\": 1.50}");
     }
 

@@ -8,15 +8,15 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamService;
@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 final class RoomAuditLogTest {
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final DataNode node = new DataNode(
             engine,
             null,
             false,
-            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final NativeByteString room = new NativeByteString();
@@ -105,7 +105,7 @@ final class RoomAuditLogTest {
         assertThatThrownBy(() -> client.beginAppend(room, true)).isInstanceOf(SynapException.class);
     }
 
-    private static String text(EventFieldCursor event, int field) {
+    private static String text(StreamEventFieldCursor event, int field) {
         assertThat(event.seek(field)).isTrue();
         return new String(RawMemory.toArray(event.valueAddress(), event.valueLength()), StandardCharsets.UTF_8);
     }
@@ -116,10 +116,13 @@ final class RoomAuditLogTest {
         StreamService streams = new StreamService(node.newAccess(), 1000);
         try {
             StreamRoom found = Objects.requireNonNull(streams.open(room.set("audit".getBytes(StandardCharsets.UTF_8))));
-            EventFieldCursor cursor = new EventFieldCursor();
+            StreamEventFieldCursor cursor = new StreamEventFieldCursor();
             for (long offset = found.firstOffset(); offset < found.nextOffset(); offset++) {
                 long event = found.event(offset);
-                events.add(Stream.of(EventFields.EVENT, EventFields.USER_ID, EventFields.DATA)
+                events.add(Stream.of(
+                                StreamEventFieldFormat.EVENT,
+                                StreamEventFieldFormat.USER_ID,
+                                StreamEventFieldFormat.DATA)
                         .map(field -> text(cursor.of(event), field))
                         .collect(Collectors.joining(" ")));
             }

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.synap.cli.ClientCommands;
-import io.synap.cli.command.ClientConnectionCache;
-import io.synap.cli.command.CommandContext;
+import io.synap.cli.CliCommandRegistry;
+import io.synap.cli.command.CliClientCache;
+import io.synap.cli.command.CliContext;
 import io.synap.cli.command.TerminalInfo;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
-import io.synap.server.cli.SynapCommand;
+import io.synap.server.cli.RootCliCommand;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
@@ -120,10 +120,9 @@ final class RedisImportTest {
                         Stream.of(arguments))
                 .map(String::valueOf)
                 .toArray(String[]::new);
-        CommandLine line = new CommandLine(new SynapCommand());
-        try (var context =
-                new CommandContext(in, printed, printed, TerminalInfo.NONE, Map.of(), new ClientConnectionCache())) {
-            ClientCommands.addTo(line, context, words);
+        CommandLine line = new CommandLine(new RootCliCommand());
+        try (var context = new CliContext(in, printed, printed, TerminalInfo.NONE, Map.of(), new CliClientCache())) {
+            CliCommandRegistry.addTo(line, context, words);
             int code = line.execute(words);
             return printed.toString(StandardCharsets.UTF_8).replaceAll("\\s+", " ") + "[" + code + "]";
         }

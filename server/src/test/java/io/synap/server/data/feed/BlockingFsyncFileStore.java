@@ -1,8 +1,8 @@
 package io.synap.server.data.feed;
 
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,8 +32,8 @@ public final class BlockingFsyncFileStore implements FileStore {
         }
     }
 
-    private StoredFile holding(StoredFile file) {
-        return new StoredFile() {
+    private FileHandle holding(FileHandle file) {
+        return new FileHandle() {
             @Override
             public long size() throws IOException {
                 return file.size();
@@ -73,17 +73,17 @@ public final class BlockingFsyncFileStore implements FileStore {
     }
 
     @Override
-    public StoredFile create(Path file) throws IOException {
+    public FileHandle create(Path file) throws IOException {
         return holding(files.create(file));
     }
 
     @Override
-    public StoredFile open(Path file) throws IOException {
+    public FileHandle open(Path file) throws IOException {
         return holding(files.open(file));
     }
 
     @Override
-    public StoredFile openForReading(Path file) throws IOException {
+    public FileHandle openForReading(Path file) throws IOException {
         return files.openForReading(file);
     }
 

@@ -2,8 +2,8 @@ package io.synap.server.data.feed;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
@@ -12,12 +12,12 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExpirySweeper;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A node with its log and its feed, and the writes of one client. Confined to one thread. */
 public final class ChangeFeedFixture implements AutoCloseable {
-    static final ChangeFilter EVERYTHING = new ChangeFilter(Set.of(), List.of(), EffectivePermissions.ALL);
+    static final ChangeFeedFilter EVERYTHING = new ChangeFeedFilter(Set.of(), List.of(), EffectivePermissions.ALL);
 
     private final StorageEngine engine;
     final NodePersistence kept;
@@ -46,11 +46,11 @@ public final class ChangeFeedFixture implements AutoCloseable {
 
     public ChangeFeedFixture(Path folder, FileStore files, FsyncPolicy fsync, ChangeFeedLimits limits)
             throws IOException {
-        engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 << 20));
-        LogOptions log = new LogOptions(fsync, 1 << 20, 32 << 10, 8, 64L << 20, 64 << 10, 5);
+        engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 16 << 20));
+        WalOptions log = new WalOptions(fsync, 1 << 20, 32 << 10, 8, 64L << 20, 64 << 10, 5);
         PersistenceOptions options = new PersistenceOptions(log, new SnapshotOptions(Long.MAX_VALUE, 0, 0, 3), 1);
         kept = NodePersistence.open(folder, options, files, engine, Clock.systemUTC(), new SecureRandom());
-        MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+        DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
         node = new DataNode(
                 engine, kept.log(), fsync == FsyncPolicy.ALWAYS, budget, Clock.systemUTC(), new SplittableRandom(1));
         feed = new ChangeFeed(node, kept, limits);
@@ -119,19 +119,19 @@ public final class ChangeFeedFixture implements AutoCloseable {
     }
 
     /** All changes from a position on, page by page. */
-    List<ChangeFeedEntry> readAll(ChangeFeedPosition from, ChangeFilter filter) {
+    List<ChangeFeedEntry> readAll(ChangeFeedPosition from, ChangeFeedFilter filter) {
         List<ChangeFeedEntry> all = new ArrayList<>();
         ChangeFeedPosition at = from;
         ChangeFeedPosition end = feed.now();
         while (!end.sequences().isWithin(at.sequences())) {
-            ChangePage page = page(at, filter, 100, 0);
+            ChangeFeedPage page = page(at, filter, 100, 0);
             all.addAll(page.changes());
             at = feed.parse(page.cursor());
         }
         return all;
     }
 
-    ChangePage page(ChangeFeedPosition from, ChangeFilter filter, int limit, long waitMillis) {
+    ChangeFeedPage page(ChangeFeedPosition from, ChangeFeedFilter filter, int limit, long waitMillis) {
         return feed.read(from, filter, limit, waitMillis)
                 .orTimeout(20, TimeUnit.SECONDS)
                 .join();

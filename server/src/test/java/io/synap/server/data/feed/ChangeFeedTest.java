@@ -9,9 +9,9 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationType;
-import io.synap.protocol.operation.RecordOperation;
+import io.synap.protocol.operation.SystemRecordOperation;
 import io.synap.replication.files.DiskFileStore;
-import io.synap.replication.history.SequenceVector;
+import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.ExpirySweeper;
@@ -156,7 +156,7 @@ final class ChangeFeedTest {
             node.end();
             EffectivePermissions own =
                     EffectivePermissions.of(List.of(PermissionGrant.of("kv:{a}m*", List.of("read"))), "");
-            assertThat(told(node.readAll(start, new ChangeFilter(Set.of(), List.of(), own))))
+            assertThat(told(node.readAll(start, new ChangeFeedFilter(Set.of(), List.of(), own))))
                     .containsExactly(
                             "set {a}mine=v", "del {a}mine", "set {a}my=v", "set {a}m<-{a}my=v", "renamed {a}my->{a}m");
         }
@@ -175,8 +175,8 @@ final class ChangeFeedTest {
     void recordsOfTheServerAreNotReported() throws IOException {
         try (ChangeFeedFixture node = open()) {
             ChangeFeedPosition start = node.feed.now();
-            node.write(new RecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
-            node.write(new RecordOperation.Remove(Bytes.utf8("user/ann"), RecordOperation.ANY_VERSION));
+            node.write(new SystemRecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
+            node.write(new SystemRecordOperation.Remove(Bytes.utf8("user/ann"), SystemRecordOperation.ANY_VERSION));
             node.set("k", "v");
             assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING))).containsExactly("set k=v");
         }
@@ -197,8 +197,8 @@ final class ChangeFeedTest {
             try (ExpirySweeper passing = node.passing()) {
                 Eventually.until(() -> passing.expired() == 500);
             }
-            ChangeFilter filter =
-                    new ChangeFilter(EnumSet.of(ChangedObjectType.KV), List.of("{same}n*"), EffectivePermissions.ALL);
+            ChangeFeedFilter filter = new ChangeFeedFilter(
+                    EnumSet.of(ChangedObjectType.KV), List.of("{same}n*"), EffectivePermissions.ALL);
             List<String> told = told(node.readAll(start, filter)).stream()
                     .filter(each -> each.startsWith("expired"))
                     .toList();
@@ -220,11 +220,13 @@ final class ChangeFeedTest {
             node.set("user:2", "c");
             node.set("cart:9", "d");
             assertThat(told(node.readAll(
-                            start, new ChangeFilter(Set.of(), List.of("user:?", "cart:*"), EffectivePermissions.ALL))))
+                            start,
+                            new ChangeFeedFilter(Set.of(), List.of("user:?", "cart:*"), EffectivePermissions.ALL))))
                     .containsExactlyInAnyOrder("set user:1=a", "set user:2=c", "set cart:9=d");
             assertThat(node.readAll(
                             start,
-                            new ChangeFilter(EnumSet.of(ChangedObjectType.QUEUE), List.of(), EffectivePermissions.ALL)))
+                            new ChangeFeedFilter(
+                                    EnumSet.of(ChangedObjectType.QUEUE), List.of(), EffectivePermissions.ALL)))
                     .isEmpty();
         }
     }
@@ -232,13 +234,16 @@ final class ChangeFeedTest {
     @Test
     void aPageIsWaitedFor() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            CompletableFuture<ChangePage> page = node.feed.read(
-                    node.feed.now(), new ChangeFilter(Set.of(), List.of("b"), EffectivePermissions.ALL), 10, 20_000);
+            CompletableFuture<ChangeFeedPage> page = node.feed.read(
+                    node.feed.now(),
+                    new ChangeFeedFilter(Set.of(), List.of("b"), EffectivePermissions.ALL),
+                    10,
+                    20_000);
             node.set("a", "1");
             node.set("b", "2");
-            ChangePage come = page.orTimeout(20, TimeUnit.SECONDS).join();
+            ChangeFeedPage come = page.orTimeout(20, TimeUnit.SECONDS).join();
             assertThat(told(come.changes())).containsExactly("set b=2");
-            ChangePage empty = node.page(node.feed.parse(come.cursor()), ChangeFeedFixture.EVERYTHING, 10, 5);
+            ChangeFeedPage empty = node.page(node.feed.parse(come.cursor()), ChangeFeedFixture.EVERYTHING, 10, 5);
             assertThat(empty.changes()).isEmpty();
         }
     }
@@ -252,7 +257,7 @@ final class ChangeFeedTest {
                 node.set("k" + i, "v" + i);
             }
             node.awaitWritten();
-            ChangePage page = node.page(start, ChangeFeedFixture.EVERYTHING, 100, 0);
+            ChangeFeedPage page = node.page(start, ChangeFeedFixture.EVERYTHING, 100, 0);
             assertThat(page.changes()).hasSize(100);
             cursor = page.cursor();
         }
@@ -345,7 +350,7 @@ final class ChangeFeedTest {
             Eventually.until(() -> slow.gaps.size() == 1);
             Eventually.until(() -> told(slow.seen).contains("set {a}last=v"));
             // What came before the gap and what came after are each without a hole.
-            SequenceVector behind =
+            ShardSequenceVector behind =
                     ChangeFeedPosition.parse(slow.gaps.getFirst()).sequences();
             List<Long> sequences =
                     slow.seen.stream().map(ChangeFeedEntry::sequence).toList();
@@ -396,7 +401,7 @@ final class ChangeFeedTest {
             }
             long[] ahead = now.sequences().toArray();
             ahead[3] += 10;
-            String forged = new ChangeFeedPosition(now.history(), SequenceVector.of(ahead)).cursor();
+            String forged = new ChangeFeedPosition(now.history(), ShardSequenceVector.of(ahead)).cursor();
             assertThatThrownBy(() -> node.feed.parse(forged)).hasMessageContaining("ahead");
         }
     }
@@ -415,7 +420,7 @@ final class ChangeFeedTest {
             files.hold();
             node.set("held", "v");
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
-            ChangePage page = node.page(node.feed.first(), ChangeFeedFixture.EVERYTHING, 100, 50);
+            ChangeFeedPage page = node.page(node.feed.first(), ChangeFeedFixture.EVERYTHING, 100, 50);
             assertThat(told(page.changes())).contains("set before=v").doesNotContain("set held=v");
             assertThat(taker.seen).hasSize(1);
             files.release();
@@ -436,7 +441,7 @@ final class ChangeFeedTest {
             Eventually.until(() -> node.kept.log().synced() == node.kept.log().appended());
             files.hold();
             node.write(increment);
-            CompletableFuture<ChangePage> page = node.feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 0);
+            CompletableFuture<ChangeFeedPage> page = node.feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 0);
             try {
                 assertThatThrownBy(() -> page.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
             } finally {

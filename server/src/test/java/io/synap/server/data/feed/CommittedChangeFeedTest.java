@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import java.time.Clock;
@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Test;
 
 /** The feed of a leader, whose state is ahead of the commit index. */
 final class CommittedChangeFeedTest {
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     private final DelayedQuorum.OfNode majority = new DelayedQuorum.OfNode(engine);
     private final DataNode node = new DataNode(
             engine,
             majority.log(),
             true,
-            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final ChangeFeed feed = new ChangeFeed(node, majority.persistence(), ChangeFeedLimits.DEFAULTS);
@@ -53,14 +53,14 @@ final class CommittedChangeFeedTest {
     }
 
     /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
-    private CompletableFuture<ChangePage> readBeforeAgreement(Runnable action) {
+    private CompletableFuture<ChangeFeedPage> readBeforeAgreement(Runnable action) {
         ChangeFeedPosition start = feed.now();
         increment();
         Eventually.until(majority::knowsAll);
         majority.hold();
         try {
             increment();
-            CompletableFuture<ChangePage> page = feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 20_000);
+            CompletableFuture<ChangeFeedPage> page = feed.read(start, ChangeFeedFixture.EVERYTHING, 1, 20_000);
             assertThatThrownBy(() -> page.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
             action.run();
             return page;
@@ -71,7 +71,7 @@ final class CommittedChangeFeedTest {
 
     @Test
     void aValueCountsAsReplacedOnceThatIsCommitted() {
-        CompletableFuture<ChangePage> page = readBeforeAgreement(() -> {});
+        CompletableFuture<ChangeFeedPage> page = readBeforeAgreement(() -> {});
 
         assertThat(page.join().changes())
                 .extracting(ChangeFeedEntry::detail)
@@ -80,7 +80,7 @@ final class CommittedChangeFeedTest {
 
     @Test
     void aDeposedLeaderDoesNotSayThatAValueWasReplaced() {
-        CompletableFuture<ChangePage> page = readBeforeAgreement(majority::depose);
+        CompletableFuture<ChangeFeedPage> page = readBeforeAgreement(majority::depose);
 
         feed.close();
 

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.kv.RateLimit.Taken;
+import io.synap.server.data.kv.RateLimit.AcquireResult;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Instant;
@@ -30,12 +30,12 @@ final class RateLimitTest {
     private static final long MILLI = 1_000_000;
 
     private long now = 1_700_000_000_000L;
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.LRU, 1 << 20));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
     private final DataNode node = new DataNode(
             engine,
             null,
             false,
-            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC),
             new SplittableRandom(1));
     private final KvService commands = new KvService(node.newAccess());
@@ -46,7 +46,7 @@ final class RateLimitTest {
         engine.close();
     }
 
-    private Taken take(RateLimit limit, long quantity) {
+    private AcquireResult take(RateLimit limit, long quantity) {
         commands.access().tick();
         return commands.take(key, limit, quantity);
     }
@@ -76,7 +76,7 @@ final class RateLimitTest {
             """.lines().toList()) {
             String[] words = line.split(" ", -1);
             now = start + Long.parseLong(words[0]);
-            Taken taken = take(limit, Long.parseLong(words[1]));
+            AcquireResult taken = take(limit, Long.parseLong(words[1]));
             String result = taken.allowed() + " " + taken.remaining() + " " + millis(taken.retryAfterNanos()) + " "
                     + millis(taken.resetAfterNanos());
             if (!line.endsWith("-> " + result)) {
@@ -110,7 +110,7 @@ final class RateLimitTest {
                         .min(most);
                 boolean enough = rounded(tokens).compareTo(quantity) >= 0;
                 tokens = enough ? tokens.subtract(quantity) : tokens;
-                Taken taken = take(limit, quantity.longValue());
+                AcquireResult taken = take(limit, quantity.longValue());
                 assertThat(taken.allowed()).as("-Dsynap.seed=%d", seed).isEqualTo(enough);
                 assertThat(taken.remaining())
                         .as("-Dsynap.seed=%d", seed)
@@ -151,7 +151,7 @@ final class RateLimitTest {
     @Test
     void noValueBlocksForLongerThanAnEmptyLimiter() {
         assertThat(take(RateLimit.of(1, 1, 365 * 86_400_000L), 1).allowed()).isTrue();
-        Taken taken = take(RateLimit.of(10, 10, 1000), 1);
+        AcquireResult taken = take(RateLimit.of(10, 10, 1000), 1);
         assertThat(taken.allowed()).isFalse();
         assertThat(taken.retryAfterNanos()).isEqualTo(100 * MILLI);
     }

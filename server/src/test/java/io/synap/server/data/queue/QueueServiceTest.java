@@ -7,12 +7,12 @@ import io.synap.engine.EngineOptions;
 import io.synap.engine.Shard;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.kv.AccessTracking;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.memory.LargeValue;
-import io.synap.engine.queue.MessageState;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.queue.QueueMessageBlock;
+import io.synap.engine.queue.QueueMessageState;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -26,8 +26,8 @@ import io.synap.protocol.operation.QueueOperation.Mode;
 import io.synap.protocol.operation.QueueOperation.Receipt;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import java.lang.foreign.Arena;
@@ -53,7 +53,7 @@ final class QueueServiceTest {
     private final NativeByteString name = text(QUEUE);
 
     private static StorageEngine newEngine() {
-        return new StorageEngine(new EngineOptions(7, AccessTracking.NONE, 1 << 20));
+        return new StorageEngine(new EngineOptions(7, LruLfuMode.NONE, 1 << 20));
     }
 
     private QueueService commands(long memoryMax) {
@@ -61,7 +61,7 @@ final class QueueServiceTest {
                 engine,
                 null,
                 false,
-                new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
+                new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 Clock.fixed(Instant.ofEpochMilli(NOW), ZoneOffset.UTC),
                 new SplittableRandom(1));
         return new QueueService(node.newAccess(), new QueueLimits(100_000, 3));
@@ -167,7 +167,7 @@ final class QueueServiceTest {
                         .address();
                 OperationCodec.encode(operation, address);
                 shard.lock();
-                shard.apply(address, NOW, outcome, ValueSink.NONE);
+                shard.apply(address, NOW, outcome, OperationResultSink.NONE);
                 shard.unlock();
             }
             return shard.digest();
@@ -244,7 +244,7 @@ final class QueueServiceTest {
         ids.forEach(id -> commands.addDelivery(id, 1));
         commands.settle();
         List<Long> read = new ArrayList<>();
-        ValueSink sink = letter -> read.add(QueueMessageBlock.id(letter));
+        OperationResultSink sink = letter -> read.add(QueueMessageBlock.id(letter));
         long cursor = commands.deadLetters(name, 0, 2, sink);
         assertThat(read).containsExactly(1L, 2L);
         cursor = commands.deadLetters(name, cursor, 3, sink);
@@ -253,7 +253,7 @@ final class QueueServiceTest {
         assertThat(commands.message(
                         name,
                         3,
-                        message -> assertThat(QueueMessageBlock.state(message)).isEqualTo(MessageState.DEAD)))
+                        message -> assertThat(QueueMessageBlock.state(message)).isEqualTo(QueueMessageState.DEAD)))
                 .isTrue();
         assertThat(commands.message(name, 6, _ -> {})).isFalse();
     }
@@ -265,9 +265,9 @@ final class QueueServiceTest {
         NativeByteString payload = text("x".repeat(50_000));
         commands.add(payload);
         commands.publish();
-        List<LargeValue> held = new ArrayList<>();
+        List<LargeValueHandle> held = new ArrayList<>();
         commands.receive(name, name, 1, 0, true, message -> held.add(commands.retainLarge(message)));
-        try (LargeValue value = held.getFirst()) {
+        try (LargeValueHandle value = held.getFirst()) {
             long copy = arena.allocate(50_000).address();
             value.copy(0, 50_000, copy);
             assertThat(RawMemory.same(payload.address(), copy, 50_000)).isTrue();

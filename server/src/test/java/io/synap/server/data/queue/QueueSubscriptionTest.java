@@ -8,8 +8,8 @@ import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.QueueOperation.Mode;
@@ -20,13 +20,13 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.FakeCommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.RecordingSubscriptionSink;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.limit.FakeHeap;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExpirySweeper;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.completion.RedriveStartListener;
 import java.time.Clock;
@@ -52,13 +52,12 @@ import org.slf4j.LoggerFactory;
 final class QueueSubscriptionTest {
     private static final QueueLimits LIMITS = new QueueLimits(64 * 1024, 100);
 
-    private final StorageEngine engine =
-            new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 * 1024 * 1024));
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 16 * 1024 * 1024));
     private final DataNode node = new DataNode(
             engine,
             null,
             false,
-            new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+            new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final ExpirySweeper expiry = new ExpirySweeper(node, 10, 1000);
@@ -135,7 +134,7 @@ final class QueueSubscriptionTest {
 
     private List<Long> receive(int most) {
         commands.access().tick();
-        MessageCopyBuffer messages = new MessageCopyBuffer(commands);
+        QueueMessageCopyBuffer messages = new QueueMessageCopyBuffer(commands);
         text.set("other");
         commands.receive(queue, text, most, 30_000, false, messages);
         List<Long> ids = new ArrayList<>();
@@ -183,7 +182,7 @@ final class QueueSubscriptionTest {
     void thePrefetchLimitHoldsOnEveryWayToSettle() {
         publish(0, 10);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
-        LiveSubscription subscription =
+        SubscriptionHandle subscription =
                 client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c','prefetch':2}");
         awaitIds(client, "1", "2");
         ack(2);
@@ -202,7 +201,7 @@ final class QueueSubscriptionTest {
         awaitIds(client, "1", "2", "3", "4", "5", "11");
     }
 
-    private static void command(LiveSubscription subscription, String name, FakeCommandCall call) {
+    private static void command(SubscriptionHandle subscription, String name, FakeCommandCall call) {
         Objects.requireNonNull(subscription.command(name)).handler().handle(call);
     }
 

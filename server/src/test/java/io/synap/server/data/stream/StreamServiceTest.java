@@ -6,23 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ShardAccessor;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -43,8 +43,8 @@ final class StreamServiceTest {
     private record Text(long address, int length) implements NativeRange {}
 
     private final Arena arena = Arena.ofConfined();
-    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
-    private final MemoryBudget budget = new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
+    private final StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
+    private final DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
     private final DataNode node = new DataNode(
             engine,
             null,
@@ -105,8 +105,9 @@ final class StreamServiceTest {
         assertThat(done.applied()).isTrue();
         assertThat(ids).containsExactly("5000-0", "7000-3", "7000-4");
         assertThat(done.itemNumber(2)).isEqualTo(2);
-        EventFieldCursor cursor = new EventFieldCursor().of(open("r").event(1));
-        assertThat(cursor.seek(EventFields.DATA)).isTrue();
+        StreamEventFieldCursor cursor =
+                new StreamEventFieldCursor().of(open("r").event(1));
+        assertThat(cursor.seek(StreamEventFieldFormat.DATA)).isTrue();
         assertThat(RawMemory.toArray(cursor.valueAddress(), cursor.valueLength()))
                 .isEqualTo("two".getBytes(StandardCharsets.US_ASCII));
         assertThat(StoredStreamEvent.fieldCount(open("r").event(2))).isZero();

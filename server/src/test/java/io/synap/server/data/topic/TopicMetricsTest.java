@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.server.config.MetricsConfig;
 import io.synap.server.core.metrics.ExpositionFormat;
-import io.synap.server.core.metrics.Telemetry;
+import io.synap.server.core.metrics.MetricSourceRegistry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a scrape shows of topics and groups. */
 class TopicMetricsTest {
-    private static final TopicGauges FIGURES = new TopicGauges() {
+    private static final TopicGaugeSource FIGURES = new TopicGaugeSource() {
         @Override
         public void groups(Consumer<Group> action) {
             action.accept(new Group("a", "orders", 2, 7, List.of(10L, -1L)));
@@ -55,7 +55,7 @@ class TopicMetricsTest {
 
     private static List<String> scrape(int seriesMax) {
         MetricsConfig config = new MetricsConfig(true, "synap_", Map.of(), false, seriesMax);
-        try (Telemetry telemetry = new Telemetry(config, Path.of("."))) {
+        try (MetricSourceRegistry telemetry = new MetricSourceRegistry(config, Path.of("."))) {
             telemetry.add(new TopicMetrics(FIGURES, seriesMax));
             return telemetry
                     .scrape(ExpositionFormat.PROMETHEUS)

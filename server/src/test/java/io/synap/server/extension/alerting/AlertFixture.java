@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.alerting.rule.AlertService;
 import io.synap.client.room.From;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.store.WorkerControlEvent;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.MiningControlMessage;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
@@ -24,7 +24,7 @@ public final class AlertFixture implements AutoCloseable {
     public static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "logs.webhook_hosts=[127.0.0.1]");
 
     public final String id = SERVER.newProject();
-    public final ProjectRooms rooms = SERVER.store().rooms(id);
+    public final LogProjectRooms rooms = SERVER.store().rooms(id);
     final String path = "/api/v1/projects/" + id + "/alerts";
     final String room = "alerts-" + id;
 
@@ -60,7 +60,7 @@ public final class AlertFixture implements AutoCloseable {
         SERVER.post("/api/v1/projects/" + id + "/logs", String.join("\n", lines))
                 .ok();
         // The worker commits a command at once, and with it all that is before it.
-        assertThat(rooms.control(WorkerControlEvent.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
+        assertThat(rooms.control(MiningControlMessage.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
                 .isTrue();
         Eventually.until(() -> rooms.backlog().length() == 0);
     }

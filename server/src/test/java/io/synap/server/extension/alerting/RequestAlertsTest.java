@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.rule.AlertService;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.extension.monitoring.ApiTrafficFixture;
 import java.time.Duration;
 import java.time.Instant;
@@ -138,8 +138,8 @@ class RequestAlertsTest {
     @Test
     void aRuleThatWasStoredWithoutAMetricGoesOnCounting() {
         project.rule("'type':'rate','threshold':1");
-        MetadataStore.Kind<ObjectNode> kind = new MetadataStore.Kind<>("rule", ObjectNode.class);
-        MetadataStore raw = new MetadataStore(SERVER.client());
+        ProjectMetadataStore.Kind<ObjectNode> kind = new ProjectMetadataStore.Kind<>("rule", ObjectNode.class);
+        ProjectMetadataStore raw = new ProjectMetadataStore(SERVER.client());
         var _ = raw.replace(kind, project.id, "r", rule -> {
             rule.withObjectProperty("trigger").remove(List.of("metric", "min_count"));
             return rule;

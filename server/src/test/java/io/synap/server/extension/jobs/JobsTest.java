@@ -11,7 +11,7 @@ import io.synap.client.queue.Nack;
 import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.PurgeScope;
 import io.synap.client.queue.QueueSettings;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.jobs.JobCounters;
 import io.synap.jobs.JobService;
@@ -244,9 +244,9 @@ class JobsTest {
         AtomicReference<String> address = new AtomicReference<>("127.0.0.2");
         List<Object> connected = new CopyOnWriteArrayList<>();
         // A resolver and a client that open no socket.
-        OutboundTransport outboundTransport = (OutboundTransport) Proxy.newProxyInstance(
-                OutboundTransport.class.getClassLoader(),
-                new Class<?>[] {OutboundTransport.class},
+        HttpAndMailTransport outboundTransport = (HttpAndMailTransport) Proxy.newProxyInstance(
+                HttpAndMailTransport.class.getClassLoader(),
+                new Class<?>[] {HttpAndMailTransport.class},
                 (_, method, arguments) -> {
                     if (method.getName().equals("resolve")) {
                         return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address.get())));
@@ -261,7 +261,7 @@ class JobsTest {
                 SERVER.component(JobCounters.class),
                 outboundTransport,
                 (_, _, _, _, _) -> {},
-                new JobService.Parts(Map::of, (_, _) -> false),
+                new JobService.Dependencies(Map::of, (_, _) -> false),
                 (_, _) -> {});
         service.stop();
         JobQueueFixture jobs = new JobQueueFixture(SERVER, "'handler':'webhook','url':'https://hooks.invalid/'");

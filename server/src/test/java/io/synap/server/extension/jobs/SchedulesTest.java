@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.queue.PurgeScope;
-import io.synap.extension.http.OutboundTransport;
-import io.synap.extension.storage.ServerJobQueues;
+import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.extension.storage.JobStorageNames;
 import io.synap.jobs.JobCounters;
 import io.synap.jobs.JobService;
 import io.synap.jobs.JobSettings;
@@ -37,8 +37,10 @@ class SchedulesTest {
     private static final SteppedClock CLOCK = new SteppedClock();
     private static final LogServerFixture SERVER = LogServerFixture.start(CLOCK, "jobs.waiting_max=70");
 
-    private static final OutboundTransport NOWHERE = (OutboundTransport) Proxy.newProxyInstance(
-            OutboundTransport.class.getClassLoader(), new Class<?>[] {OutboundTransport.class}, (_, method, _) -> {
+    private static final HttpAndMailTransport NOWHERE = (HttpAndMailTransport) Proxy.newProxyInstance(
+            HttpAndMailTransport.class.getClassLoader(),
+            new Class<?>[] {HttpAndMailTransport.class},
+            (_, method, _) -> {
                 throw new AssertionError(method);
             });
 
@@ -131,7 +133,7 @@ class SchedulesTest {
         JobService deposed = new JobService(
                 new LogProjectStore(
                         store.client(),
-                        store.catalogue(),
+                        store.metadata(),
                         store.settings(),
                         store.capacity(),
                         new LogAnalysisCounters(),
@@ -140,7 +142,7 @@ class SchedulesTest {
                 new JobCounters(),
                 NOWHERE,
                 (_, _, _, _, _) -> {},
-                new JobService.Parts(Map::of, (_, _) -> false),
+                new JobService.Dependencies(Map::of, (_, _) -> false),
                 (_, _) -> {});
         deposed.start();
         try {
@@ -254,7 +256,7 @@ class SchedulesTest {
         SteppedClock clock = new SteppedClock();
         try (LogServerFixture idle = LogServerFixture.start(clock, "jobs.defaults_paused=false")) {
             assertThat(idle.get("/api/v1/jobs/schedules").ok().path("data")).hasSize(3);
-            assertThat(idle.client().rooms().blocking().list(ServerJobQueues.ROOM))
+            assertThat(idle.client().rooms().blocking().list(JobStorageNames.ROOM))
                     .isEmpty();
             assertThat(idle.client().queues().blocking().list().toString()).doesNotContain("jobs");
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.logs.assistant.ai.AiGateway;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectStore;
@@ -13,7 +13,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.SteppedClock;
 import io.synap.server.core.metrics.ExtensionMetricSource;
 import io.synap.server.extension.LogServerFixture;
-import io.synap.server.lifecycle.extension.ExtensionSettings;
+import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -53,7 +53,7 @@ class AiGuardsTest {
 
     private record Sent(String address, Map<String, String> headers, long nanos, CompletableFuture<?> end) {}
 
-    private static final class Network implements OutboundTransport {
+    private static final class Network implements HttpAndMailTransport {
         final List<Sent> sent = new CopyOnWriteArrayList<>();
         volatile List<String> addresses = List.of("192.0.2.7");
         volatile Function<Receiver, CompletableFuture<?>> answer = text("OK");
@@ -83,7 +83,7 @@ class AiGuardsTest {
         }
     }
 
-    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> reply(
+    private static Function<HttpAndMailTransport.Receiver, CompletableFuture<?>> reply(
             int status, String wait, String body) {
         return to -> {
             to.head(status, Map.of("retry-after", wait));
@@ -92,7 +92,7 @@ class AiGuardsTest {
         };
     }
 
-    private static Function<OutboundTransport.Receiver, CompletableFuture<?>> text(String text) {
+    private static Function<HttpAndMailTransport.Receiver, CompletableFuture<?>> text(String text) {
         return reply(200, "", AiStreamEventSamples.text("openai", text) + AiStreamEventSamples.end("openai", false));
     }
 
@@ -108,9 +108,9 @@ class AiGuardsTest {
                 new ArrayList<>(List.of(PROVIDER, "logs.ai.default_providers=[ai]", "logs.ai.retry_delay_millis=0"));
         all.addAll(List.of(sets));
         LogProjectStore shared = server.store();
-        var settings = ExtensionSettings.logs(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
+        var settings = ExtensionConfigMapper.logs(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
         return new AiGateway(
-                new LogProjectStore(shared.client(), shared.catalogue(), settings, shared.capacity(), counters, clock),
+                new LogProjectStore(shared.client(), shared.metadata(), settings, shared.capacity(), counters, clock),
                 network);
     }
 

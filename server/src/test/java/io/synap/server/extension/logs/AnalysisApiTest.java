@@ -11,7 +11,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.analysis.duration.BottleneckDetector;
 import io.synap.logs.analysis.report.AnalysisId;
 import io.synap.logs.analysis.report.AnalysisStatusEvent;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.net.URI;
@@ -128,7 +128,7 @@ class AnalysisApiTest {
                 .ok();
         assertThat(analyses.completed(request).at("/result/patterns")).hasSize(1);
 
-        server.client().rooms().blocking().trim(ProjectRooms.RECORDS + analyses.project(), new Trim.KeepEvents(1));
+        server.client().rooms().blocking().trim(LogProjectRooms.RECORDS + analyses.project(), new Trim.KeepEvents(1));
         assertThat(analyses.completed(request).at("/result/summary/partial").asText())
                 .contains("retention");
     }
@@ -314,7 +314,7 @@ class AnalysisApiTest {
             // As after a crash, the input ends behind its last event.
             AnalysisFixture other = AnalysisFixture.of(first);
             other.upload("one line\n");
-            String input = ProjectRooms.INPUT + other.project();
+            String input = LogProjectRooms.INPUT + other.project();
             BlockingRooms<String> rooms = first.client().rooms().blocking();
             rooms.remove(input, rooms.publish(input, "gone").offset());
             overGap = other.post("{}", "X-Request-Id", "before").ok().path("id").asText();

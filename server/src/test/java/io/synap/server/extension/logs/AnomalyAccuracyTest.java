@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.query.records.FilteredRecordScan;
+import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
@@ -58,7 +58,7 @@ class AnomalyAccuracyTest {
                         path + "/files?name=bgl&wait=true",
                         lines.stream().map(line -> line.split(" ", 2)[1]).collect(Collectors.joining("\n")))
                 .ok();
-        new FilteredRecordScan(server.store(), project, SnakeCaseJson.MAPPER.createObjectNode())
+        new FilteredLogScan(server.store(), project, SnakeCaseJson.MAPPER.createObjectNode())
                 .forEach(records::add, share -> true);
         assertThat(records).hasSameSizeAs(lines);
         alerts = IntStream.range(0, lines.size())

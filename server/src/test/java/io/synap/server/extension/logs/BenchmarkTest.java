@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.SynapClient;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.extension.LogServerFixture;
 import java.nio.file.Path;
 import java.util.concurrent.locks.LockSupport;
@@ -97,8 +97,8 @@ class BenchmarkTest {
             server.client().queues().blocking().create("{logs}:benchmark:" + id);
             server.client().rooms().blocking().create("{logs}:benchmark:" + id);
             JsonNode running = run.<ObjectNode>deepCopy().put("status", "running");
-            new MetadataStore(server.client())
-                    .put(new MetadataStore.Kind<>("benchmark", JsonNode.class), "", id, running);
+            new ProjectMetadataStore(server.client())
+                    .put(new ProjectMetadataStore.Kind<>("benchmark", JsonNode.class), "", id, running);
         }
         try (LogServerFixture server = LogServerFixture.start(stored)) {
             assertThat(ended(server).path("error").asText()).contains("stopped");

@@ -14,8 +14,8 @@ import io.synap.logs.export.ExportFormat;
 import io.synap.logs.export.ReportExporter;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.extension.LogServerFixture;
@@ -74,7 +74,7 @@ class ExportTest {
     }
 
     private void removeOldest(long events) {
-        ProjectRooms rooms = server.store().rooms(analyses.project());
+        LogProjectRooms rooms = server.store().rooms(analyses.project());
         var _ = rooms.records()
                 .trim(new Trim.BeforeOffset(rooms.records().info().firstOffset() + events));
     }
@@ -274,7 +274,7 @@ class ExportTest {
 
     @Test
     void anExportThatLosesRecordsNeverLooksComplete() throws IOException {
-        ProjectRooms rooms = server.store().rooms(analyses.project());
+        LogProjectRooms rooms = server.store().rooms(analyses.project());
         byte[] event = LogRecord.encode(List.of(new LogRecord(ParsedLogEntry.unparsed("a".repeat(2000)), "", "")));
         for (int i = 0; i < 500; i++) {
             var _ = rooms.records().publish(NewEvent.of(event).type(LogRecord.TYPE));
@@ -310,7 +310,7 @@ class ExportTest {
                 .ok();
 
         assertThat(eventsOf(request, "export.completed")).contains("\"rows\":60", "\"format\":\"json\"");
-        ProjectRooms rooms = server.store().rooms(analyses.project());
+        LogProjectRooms rooms = server.store().rooms(analyses.project());
         Eventually.until(() -> server.get("/api/v1/streams/synap-audit/events").status() == 200
                 && rooms.room("synap-audit")
                         .events(From.first())

@@ -3,7 +3,7 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.storage.StorageBudget;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.jobs.JobService;
 import io.synap.logs.mining.worker.LogMiningWorker;
 import io.synap.logs.store.LogAnalysisCounters;
@@ -64,7 +64,7 @@ class FullMemoryTest {
             Eventually.untilAskingRarely(
                     () -> server.get("/api/v1/jobs/runs/" + id).text().contains("completed"));
             try (var _ = new LogMiningWorker(
-                    server.client(), 1, 8 << 20, StorageBudget.UNKNOWN, new LogAnalysisCounters())) {
+                    server.client(), 1, 8 << 20, ExtensionStorageBudget.UNKNOWN, new LogAnalysisCounters())) {
                 Eventually.until(() -> server.store().rooms(project).backlog().length() == 0);
             }
             assertThat(server.store().rooms(project).checkpoint().lines()).isEqualTo(200);

@@ -3,7 +3,7 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
@@ -111,7 +111,7 @@ class IndexRecoveryTest {
             SearchFixture project = SearchFixture.ofNewProject(server);
             project.upload("before");
             project.await(1);
-            ProjectRooms rooms = server.store().rooms(project.project());
+            LogProjectRooms rooms = server.store().rooms(project.project());
             Instant created = rooms.records().info().created();
             clock.advance(Duration.ofHours(1));
             Eventually.untilAskingRarely(() -> rooms.records().info().created().isAfter(created.plusSeconds(1)));

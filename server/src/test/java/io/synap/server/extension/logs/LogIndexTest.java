@@ -3,8 +3,8 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.query.index.IndexSearch;
-import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.index.LogIndexSearch;
+import io.synap.logs.query.index.LogSearchCriteria;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,8 +46,8 @@ class LogIndexTest {
     private List<String> read(
             Predicate<SortedMap<String, String>> streams, List<String> substrings, boolean newestFirst) {
         List<String> all = new ArrayList<>();
-        try (IndexSearch search =
-                server.index().search(SearchCriteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
+        try (LogIndexSearch search = server.index()
+                .search(LogSearchCriteria.ofStreams(project, START, START + 5, streams, substrings), TIME)) {
             search.read(
                     newestFirst,
                     null,

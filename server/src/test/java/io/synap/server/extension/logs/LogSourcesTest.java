@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpServer;
 import io.synap.client.room.From;
 import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceDefinition;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.extension.LogServerFixture;
@@ -68,7 +68,7 @@ class LogSourcesTest {
     }
 
     private List<ParsedLogEntry> entries() {
-        ProjectRooms rooms = server.store().rooms(project);
+        LogProjectRooms rooms = server.store().rooms(project);
         return rooms.records()
                 .events(From.first())
                 .flatMap(event -> LogRecord.decode(event.value()).stream())
@@ -161,13 +161,13 @@ class LogSourcesTest {
                 // Stored directly, so that they do not run.
                 LogSourceDefinition stored = new LogSourceDefinition(
                         "other", "s" + i, "s", "command", "", 0, "", "", "hello", "", Map.of(), 0, false, 1, 0);
-                own.store().catalogue().put(LogSourceDefinition.KIND, "other", stored.id(), stored);
+                own.store().metadata().put(LogSourceDefinition.KIND, "other", stored.id(), stored);
             }
             assertThat(create("'type':'command','command':'hello'").code()).isEqualTo("LIMIT_REACHED");
 
             LogSourceDefinition first =
-                    own.store().catalogue().list(LogSourceDefinition.KIND).getFirst();
-            own.store().catalogue().put(LogSourceDefinition.KIND, "other", first.id(), first.with(true, 0));
+                    own.store().metadata().list(LogSourceDefinition.KIND).getFirst();
+            own.store().metadata().put(LogSourceDefinition.KIND, "other", first.id(), first.with(true, 0));
 
             assertThat(create("'type':'command','command':'hello'").status()).isEqualTo(201);
         }

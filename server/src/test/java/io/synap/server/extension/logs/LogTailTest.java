@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.Trim;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.tail.LiveTailCursor;
 import io.synap.logs.query.tail.LiveTailService;
 import io.synap.logs.query.tail.LiveTailSubscription;
-import io.synap.logs.query.tail.TailCursor;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
@@ -42,7 +42,7 @@ class LogTailTest {
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();
     private final String path = "/api/v1/projects/" + project;
-    private final ProjectRooms rooms = server.store().rooms(project);
+    private final LogProjectRooms rooms = server.store().rooms(project);
 
     @AfterAll
     static void disconnect() {
@@ -184,12 +184,12 @@ class LogTailTest {
                 IntStream.range(0, 20).mapToObj(i -> i + " " + "x".repeat(2000)).toList();
         send(lines.toArray(String[]::new));
         awaitBatches(1);
-        TailCursor start = new TailCursor(rooms.records().info().epoch(), 0, 0);
+        LiveTailCursor start = new LiveTailCursor(rooms.records().info().epoch(), 0, 0);
         // The end of a time slice also cuts a batch short.
         TimingRetries.untilOnePasses(_ -> assertMemoryIsBounded(lines, start));
     }
 
-    private void assertMemoryIsBounded(List<String> lines, TailCursor start) throws Exception {
+    private void assertMemoryIsBounded(List<String> lines, LiveTailCursor start) throws Exception {
         try (LiveTailService tails = new LiveTailService(server::store)) {
             List<Reader> readers = new ArrayList<>();
             IntStream.range(0, LiveTailService.TAILS_MAX).forEach(_ -> readers.add(new Reader(tails, start)));
@@ -222,7 +222,7 @@ class LogTailTest {
         }
     }
 
-    private boolean opens(LiveTailService tails, TailCursor start) {
+    private boolean opens(LiveTailService tails, LiveTailCursor start) {
         try {
             new Reader(tails, start).tail.close();
             return true;
@@ -235,7 +235,7 @@ class LogTailTest {
         final LiveTailSubscription tail;
         private final BlockingQueue<List<LiveTailSubscription.Update>> received = new LinkedBlockingQueue<>(1000);
 
-        Reader(LiveTailService tails, TailCursor start) {
+        Reader(LiveTailService tails, LiveTailCursor start) {
             tail = tails.open(project, SnakeCaseJson.MAPPER.createObjectNode(), start, this);
         }
 

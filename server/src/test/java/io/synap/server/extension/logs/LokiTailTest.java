@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.Trim;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
@@ -149,7 +149,7 @@ class LokiTailTest {
                         .toList());
         IntStream.range(0, 80).forEach(i -> project.push(Map.of("app", "bank"), List.of(project.entry(i, "open"))));
         project.await(370);
-        ProjectRooms rooms = project.server.store().rooms(project.id);
+        LogProjectRooms rooms = project.server.store().rooms(project.id);
         rooms.records().trim(new Trim.KeepEvents(1));
 
         client.opened.join().request(Long.MAX_VALUE);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +39,7 @@ class PatternClassificationTest {
 
     private void edit(String path, String body) {
         var _ = server.post(base + "/patterns" + path, body).ok();
-        ProjectRooms rooms = server.store().rooms(project);
+        LogProjectRooms rooms = server.store().rooms(project);
         assertThat(rooms.awaitCommit(rooms.backlog().nextOffset() - 1, Duration.ofMinutes(1)))
                 .isTrue();
         assertThat(rooms.awaitCheckpoint(each -> each.remineOffset() < 0, Duration.ofMinutes(1))

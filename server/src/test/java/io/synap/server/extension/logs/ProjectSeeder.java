@@ -11,7 +11,7 @@ import io.synap.client.room.RoomEvent;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.LogIngester;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ final class ProjectSeeder {
 
     /** Stores copies of the project's one analysis and its result, each with its own id and name. */
     private static JsonNode fill(AnalysisFixture analyses) {
-        ProjectRooms project = analyses.server().store().rooms(analyses.project());
+        LogProjectRooms project = analyses.server().store().rooms(analyses.project());
         ObjectNode state = SnakeCaseJson.read(
                 project.analyses()
                         .read(ReadOptions.from(From.first()))

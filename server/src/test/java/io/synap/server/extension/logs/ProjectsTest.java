@@ -7,7 +7,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
@@ -23,7 +23,7 @@ class ProjectsTest {
     private final LogServerFixture server = LogServerFixture.shared();
     private final String id = LogServerFixture.newId();
     private final String project = PROJECTS + "/" + id;
-    private final ProjectRooms rooms = new ProjectRooms(server.client(), id);
+    private final LogProjectRooms rooms = new LogProjectRooms(server.client(), id);
 
     private void createWithLines(String lines) {
         server.post(PROJECTS, "{\"id\":\"" + id + "\"}").ok();

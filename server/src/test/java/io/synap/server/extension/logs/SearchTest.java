@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.Trim;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.query.index.LogIndex;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.query.index.LogSearchIndex;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.time.Instant;
@@ -157,7 +157,7 @@ class SearchTest {
         server.delete(project.path("/files/" + second + "?hard=true")).ok();
         project.await(2);
 
-        ProjectRooms rooms = server.store().rooms(project.project());
+        LogProjectRooms rooms = server.store().rooms(project.project());
         var _ = rooms.records()
                 .trim(new Trim.BeforeOffset(rooms.records().info().firstOffset() + 1));
         assertThat(project.ask("/search/values", "field=source")
@@ -245,7 +245,7 @@ class SearchTest {
     void aSearchWithoutTimeIsMarked() {
         project.upload("one");
         project.await(1);
-        LogIndex.Result<Long> result =
+        LogSearchIndex.Result<Long> result =
                 server.index().count(project.project(), SnakeCaseJson.MAPPER.createObjectNode(), Duration.ofNanos(-1));
         assertThat(result.partial()).isTrue();
         assertThat(result.value()).isZero();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.From;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
 import io.synap.server.extension.LogServerFixture;
@@ -135,7 +135,7 @@ class SharingTest {
         String request = "POST " + link.path() + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
 
         // The report waits for the catalogue.
-        int firstByte = server.store().catalogue().exclusively(() -> {
+        int firstByte = server.store().metadata().exclusively(() -> {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 socket.setSoTimeout(30_000);
                 socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
@@ -156,9 +156,9 @@ class SharingTest {
     @Test
     void aChangeOfAnEarlierLeaderIsRefused() {
         record Count(int value) {}
-        MetadataStore.Kind<Count> kind = new MetadataStore.Kind<>("count", Count.class);
-        MetadataStore earlier = new MetadataStore(server.client(), "counts");
-        MetadataStore later = new MetadataStore(server.client(), "counts");
+        ProjectMetadataStore.Kind<Count> kind = new ProjectMetadataStore.Kind<>("count", Count.class);
+        ProjectMetadataStore earlier = new ProjectMetadataStore(server.client(), "counts");
+        ProjectMetadataStore later = new ProjectMetadataStore(server.client(), "counts");
         earlier.put(kind, "", "a", new Count(0));
 
         assertThatThrownBy(() -> earlier.replace(kind, "", "a", _ -> {

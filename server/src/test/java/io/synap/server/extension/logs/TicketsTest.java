@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.NewEvent;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.extension.LogServerFixture;
 import java.util.List;
 import java.util.Map;
@@ -130,7 +130,7 @@ class TicketsTest {
     @Test
     void aProjectHasALimitAndTakesItsTicketsWithIt() {
         create("{'id':'first','title':'a'}").ok();
-        ProjectRooms rooms = server.store().rooms(analyses.project());
+        LogProjectRooms rooms = server.store().rooms(analyses.project());
         byte[] stored = rooms.tickets().get(0).value();
         rooms.tickets()
                 .publishAll(IntStream.range(0, 999)

@@ -78,7 +78,7 @@ class UploadTest {
     @Test
     void uploadOfAServerThatHasStoppedIsFailed() {
         server.store()
-                .catalogue()
+                .metadata()
                 .put(
                         UploadedFileMetadata.KIND,
                         id,

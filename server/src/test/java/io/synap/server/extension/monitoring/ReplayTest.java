@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.From;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.monitoring.ApiMonitoringService;
-import io.synap.monitoring.replay.RequestSnapshotStore;
+import io.synap.monitoring.replay.HttpCaptureStore;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.extension.LogServerFixture;
@@ -117,7 +117,7 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        RequestSnapshotStore snapshots = TestServer.logs(lab.server.server())
+        HttpCaptureStore snapshots = TestServer.logs(lab.server.server())
                 .runtime()
                 .get(ApiMonitoringService.class)
                 .snapshots();

@@ -14,7 +14,7 @@ import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Instant;
@@ -169,7 +169,7 @@ class RequestIntakeTest {
         assertThat(server.client()
                         .rooms()
                         .blocking()
-                        .info(ProjectRooms.REQUESTS + project)
+                        .info(LogProjectRooms.REQUESTS + project)
                         .settings()
                         .toString())
                 .contains("PT1H", "70000");

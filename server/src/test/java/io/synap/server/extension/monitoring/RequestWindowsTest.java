@@ -16,7 +16,7 @@ import io.synap.client.room.Trim;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.monitoring.ApiMonitorSettings;
 import io.synap.monitoring.window.EndpointMetricsRow;
 import io.synap.monitoring.window.RequestMetricFeed;
@@ -126,7 +126,7 @@ class RequestWindowsTest {
         }
         assertThat(traffic.project
                         .rooms
-                        .room(ProjectRooms.windows("open", id))
+                        .room(LogProjectRooms.windows("open", id))
                         .info()
                         .length())
                 .isOne();

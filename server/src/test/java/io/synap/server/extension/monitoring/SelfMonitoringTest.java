@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.http.AccessRecordSink;
 import io.synap.extension.http.HttpRequestRecord;
-import io.synap.monitoring.request.RequestCounters;
+import io.synap.monitoring.request.RequestIngestCounters;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
@@ -105,8 +105,8 @@ class SelfMonitoringTest {
         try (LogServerFixture server = LogServerFixture.start("monitor.paths=[/health]")) {
             AccessRecordSink edge =
                     Objects.requireNonNull(TestServer.logs(server.server()).newAccessRecordSink());
-            RequestCounters counters = server.component(RequestCounters.class);
-            server.store().catalogue().exclusively(() -> {
+            RequestIngestCounters counters = server.component(RequestIngestCounters.class);
+            server.store().metadata().exclusively(() -> {
                 for (int i = 0; i < 200; i++) {
                     edge.add(HttpRequestRecord.of(System.currentTimeMillis(), "GET", "/health", 200, 1));
                     edge.flush();

@@ -7,7 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
 import java.net.http.HttpResponse;
@@ -33,7 +33,7 @@ final class ChangeFeedRestTest {
 
     private HttpServerFixture start() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
-        LogOptions log = new LogOptions(FsyncPolicy.EVERYSEC, 1 << 20, 32 << 10, 8, 1 << 20, 64 << 10, 10);
+        WalOptions log = new WalOptions(FsyncPolicy.EVERYSEC, 1 << 20, 32 << 10, 8, 1 << 20, 64 << 10, 10);
         PersistenceOptions options = new PersistenceOptions(log, new SnapshotOptions(Long.MAX_VALUE, 0, 0, 3), 1);
         NodePersistence kept =
                 NodePersistence.open(folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new Random(1));

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.node.MemoryBudget;
+import io.synap.server.core.node.DataMemoryBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CollectionHandlersTest {
     private static final String BYTE = "{'value_base64':'/w==','encoding':'base64'}";
     private static final HttpServerFixture server = new HttpServerFixture();
-    private static final SessionTestClient post = SessionTestClient.byPost(server, new SessionId(9, 9));
+    private static final SessionTestClient post = SessionTestClient.byPost(server, new IdempotencySessionId(9, 9));
 
     @BeforeEach
     void flush() throws IOException {
@@ -46,14 +46,14 @@ class CollectionHandlersTest {
 
     @Test
     void byTextEveryWriteIsExecutedOnce() throws IOException {
-        try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new SessionId(1, 1))) {
+        try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new IdempotencySessionId(1, 1))) {
             assertThat(differences(speaker, true)).isEmpty();
         }
     }
 
     @Test
     void byProtobufEveryWriteIsExecutedOnce() throws IOException {
-        try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new SessionId(2, 2))) {
+        try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(2, 2))) {
             assertThat(differences(speaker, true)).isEmpty();
         }
     }
@@ -232,7 +232,7 @@ class CollectionHandlersTest {
     void aTransactionThatDoesNotFitIntoMemoryChangesNothing(String store) throws IOException {
         ask("list.rpush {'key':'jobs','values':['job']}");
         String pop = "{'command':'list.lpop','payload':{'key':'jobs'}}";
-        MemoryBudget budget = server.node().budget();
+        DataMemoryBudget budget = server.node().budget();
         long usual = budget.maxBytes();
         budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);
         try {

@@ -7,7 +7,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
 import io.synap.server.transport.mcp.McpClient;
@@ -31,7 +31,7 @@ final class DurabilityTest {
 
     private NodePersistence open(FsyncPolicy fsync, StorageEngine engine) throws Exception {
         // The smallest ring there can be, and a sync that comes of its own only after the test.
-        LogOptions log = new LogOptions(fsync, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
+        WalOptions log = new WalOptions(fsync, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         return NodePersistence.open(folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new Random(1));
     }
@@ -75,7 +75,7 @@ final class DurabilityTest {
     void aToolAnswersWhenItsWriteIsSynced() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
-        LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         NodePersistence kept =
                 NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));
@@ -102,7 +102,7 @@ final class DurabilityTest {
     void noPartOfALongReplyIsShownBeforeItIsSynced() throws Exception {
         PausableFsyncFiles syncs = new PausableFsyncFiles();
         StorageEngine engine = HttpServerFixture.newEngine();
-        LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 16 << 20, 64 << 10, 12, 64 << 20, 64 << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         NodePersistence kept =
                 NodePersistence.open(folder, options, syncs.files(), engine, Clock.systemUTC(), new Random(1));

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.StorageEngine;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.NodeRoleRule;
+import io.synap.server.core.command.NodeRoleCheck;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.BoundedJsonParser;
@@ -119,14 +119,14 @@ final class HttpNodeRoleTest {
 
     /** A server whose node refuses what its role does not allow. */
     private static final class Cluster implements AutoCloseable {
-        private @Nullable NodeRoleRule rule;
+        private @Nullable NodeRoleCheck rule;
         final HttpServerFixture server;
         private ReplicationRole role = ReplicationRole.PRIMARY;
 
         Cluster() {
             server = new HttpServerFixture(new AccessControl(
                     List.of((command, client) -> Objects.requireNonNull(rule).refusal(command, client))));
-            rule = new NodeRoleRule(server.node());
+            rule = new NodeRoleCheck(server.node());
             server.node().setPrimaryAddress("10.0.0.1:6379");
         }
 
@@ -183,7 +183,7 @@ final class HttpNodeRoleTest {
             String line = route.method() + " " + route.template().replaceAll("\\{\\w+}", "999");
             // Without this wrong argument, a profile would be recorded for a long time.
             line += route.template().endsWith("/profile") ? "?duration_ms=0" : "";
-            HttpResponse<byte[]> response = route.body() == Route.Body.NONE
+            HttpResponse<byte[]> response = route.body() == CommandRoute.Body.NONE
                     ? cluster.server.send(line, "")
                     : call(cluster.server, line, arguments(route.command()));
             CommandSpec spec = CommandCatalogue.get(route.command());

@@ -2,8 +2,8 @@ package io.synap.server.transport.http;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.protocol.HashSlots;
 import io.synap.replication.NodePersistence;
@@ -20,8 +20,8 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.performance.FakePerformanceProbe;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.security.AuditLog;
@@ -42,7 +42,7 @@ import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicLimits;
 import io.synap.server.lifecycle.ExtensionWiring;
-import io.synap.server.lifecycle.family.CommandServices;
+import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.mcp.McpLogTools;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.TrustedProxies;
@@ -251,14 +251,14 @@ final class HttpServerFixture implements AutoCloseable {
                 engine,
                 majority == null ? own : majority.log(),
                 gated || majority != null,
-                new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+                new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));
         feed = new ChangeFeed(
                 node, gated && majority != null ? majority.persistence() : kept, ChangeFeedLimits.DEFAULTS);
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(webSockets.buffersBytesMax());
         logs = logs(node);
-        CommandServices services = services(node, control, feed, admin, pubSub, logs);
+        HandlerDependencies services = services(node, control, feed, admin, pubSub, logs);
         logs.open(services, AuditLog.NONE, vertx, false);
         McpLongPollRegistry waits = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
@@ -298,14 +298,14 @@ final class HttpServerFixture implements AutoCloseable {
         return new ExtensionWiring(SynapConfig.defaults(), node, Optional.empty());
     }
 
-    static CommandServices services(
+    static HandlerDependencies services(
             DataNode node,
             AccessControl control,
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
             ExtensionWiring logs) {
-        return new CommandServices(
+        return new HandlerDependencies(
                 node,
                 control,
                 CALL_LIMITS,
@@ -337,7 +337,7 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     static StorageEngine newEngine() {
-        return new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 16 * 1024 * 1024));
+        return new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 16 * 1024 * 1024));
     }
 
     private static <T> T join(Future<T> future) {

@@ -3,9 +3,9 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.Route;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
@@ -70,7 +70,7 @@ class LogPermissionTest {
 
     private static String ask(String key, HttpRoute route, String project) {
         String path = route.template().replace("{project}", project).replaceAll("\\{\\w+}", "x");
-        return ask(key, route.method() + " " + path, route.body() == Route.Body.NONE ? "" : "{}");
+        return ask(key, route.method() + " " + path, route.body() == CommandRoute.Body.NONE ? "" : "{}");
     }
 
     private static List<HttpRoute> routesOfProjects() {
@@ -117,8 +117,8 @@ class LogPermissionTest {
     @Test
     void aShipperCannotNameAnotherProject() {
         List<HttpRoute> shippers = ROUTES.stream()
-                .filter(route ->
-                        route.body() == Route.Body.BYTES && !route.template().contains("{"))
+                .filter(route -> route.body() == CommandRoute.Body.BYTES
+                        && !route.template().contains("{"))
                 .toList();
         assertThat(shippers).hasSizeGreaterThan(3);
         for (HttpRoute route : shippers) {

@@ -1,8 +1,8 @@
 package io.synap.server.transport.http;
 
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CountDownLatch;
@@ -31,7 +31,7 @@ public final class PausableFsyncFiles {
                     }
                     try {
                         Object result = method.invoke(real, arguments);
-                        return result instanceof StoredFile file ? held(StoredFile.class, file) : result;
+                        return result instanceof FileHandle file ? held(FileHandle.class, file) : result;
                     } catch (InvocationTargetException failed) {
                         throw failed.getCause();
                     }

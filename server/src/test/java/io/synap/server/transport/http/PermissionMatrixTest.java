@@ -3,9 +3,9 @@ package io.synap.server.transport.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.account.AccountFixture;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
@@ -84,7 +84,7 @@ class PermissionMatrixTest {
         for (String line : CommandSamples.lines()) {
             CommandSamples.Call call = CommandSamples.Call.of(line);
             CommandSpec spec = CommandCatalogue.find(call.command());
-            if (spec == null || spec.has(CommandFlag.NO_AUTH)) {
+            if (spec == null || spec.has(RedisCommandFlag.NO_AUTH)) {
                 continue;
             }
             String without = code("", call);
@@ -158,7 +158,7 @@ class PermissionMatrixTest {
         assertThat(code(signed, CommandSamples.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
         assertThat(CommandCatalogue.ALL)
                 .filteredOn(spec -> AccessControl.admits(spec, lab.accounts.bearer(signed, "127.0.0.1")))
-                .allMatch(spec -> spec.isForEveryone() || spec.has(CommandFlag.NO_AUTH));
+                .allMatch(spec -> spec.isForEveryone() || spec.has(RedisCommandFlag.NO_AUTH));
     }
 
     @Test
@@ -333,7 +333,7 @@ class PermissionMatrixTest {
         List<String> wrong = new ArrayList<>();
         for (HttpRoute route : TestRoutes.all()) {
             CommandSpec spec = CommandCatalogue.get(route.command());
-            if (spec.has(CommandFlag.NO_AUTH)) {
+            if (spec.has(RedisCommandFlag.NO_AUTH)) {
                 continue;
             }
             String line = route.method() + " " + route.template().replaceAll("\\{\\w+}", "mine");
@@ -352,9 +352,9 @@ class PermissionMatrixTest {
     }
 
     private static int status(String line, HttpRoute route, String key) {
-        String body = route.body() == Route.Body.NONE ? "" : "{}";
+        String body = route.body() == CommandRoute.Body.NONE ? "" : "{}";
         List<String> headers = new ArrayList<>();
-        if (route.body() != Route.Body.NONE) {
+        if (route.body() != CommandRoute.Body.NONE) {
             headers.addAll(List.of("content-type", "application/json"));
         }
         if (!key.isEmpty()) {

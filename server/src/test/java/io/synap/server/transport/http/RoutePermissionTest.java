@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.AccessControl;
@@ -42,7 +42,8 @@ class RoutePermissionTest {
         List<HttpRoute> routes = TestRoutes.all();
         for (HttpRoute route : routes) {
             String line = route.method() + " " + concrete(route.template());
-            HttpResponse<byte[]> response = route.body() == Route.Body.NONE ? server.send(line, "") : json(line, "{}");
+            HttpResponse<byte[]> response =
+                    route.body() == CommandRoute.Body.NONE ? server.send(line, "") : json(line, "{}");
             if (!isRefusal(response) && !WAYS.contains(route.command())) {
                 passed.add(line + " -> " + response.statusCode() + " " + HttpServerFixture.text(response));
             }

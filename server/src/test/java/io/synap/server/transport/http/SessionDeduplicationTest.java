@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.operation.SessionId;
-import io.synap.protocol.operation.SessionLimits;
+import io.synap.protocol.operation.IdempotencyLimits;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.command.CommandCatalogue;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -83,21 +83,21 @@ final class SessionDeduplicationTest {
 
     @Test
     void byPostEveryCommandIsExecutedOnce() throws IOException {
-        try (SessionTestClient speaker = SessionTestClient.byPost(server, new SessionId(1, 1))) {
+        try (SessionTestClient speaker = SessionTestClient.byPost(server, new IdempotencySessionId(1, 1))) {
             everyCommandIsExecutedOnce("post", speaker);
         }
     }
 
     @Test
     void byTextEveryCommandIsExecutedOnce() throws IOException {
-        try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new SessionId(2, 2))) {
+        try (SessionTestClient speaker = SessionTestClient.byText(server.port(), new IdempotencySessionId(2, 2))) {
             everyCommandIsExecutedOnce("text", speaker);
         }
     }
 
     @Test
     void byProtobufEveryCommandIsExecutedOnce() throws IOException {
-        try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new SessionId(3, 3))) {
+        try (SessionTestClient speaker = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(3, 3))) {
             everyCommandIsExecutedOnce("proto", speaker);
         }
     }
@@ -146,8 +146,8 @@ final class SessionDeduplicationTest {
     @Test
     void otherCommandsRefuseANumber() throws IOException {
         Set<String> inSessions = inSessions();
-        try (SessionTestClient text = SessionTestClient.byText(server.port(), new SessionId(4, 4));
-                SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new SessionId(5, 5))) {
+        try (SessionTestClient text = SessionTestClient.byText(server.port(), new IdempotencySessionId(4, 4));
+                SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(5, 5))) {
             for (String name : TestRoutes.commands().names()) {
                 if (!inSessions.contains(name)) {
                     assertThat(text.ask(1, 1, name + " {}")).as(name).isEqualTo("NOT_SUPPORTED");
@@ -157,7 +157,7 @@ final class SessionDeduplicationTest {
         }
         assertThat(server.ask(
                         "POST /api/v1/command",
-                        "{'command':'key.rename','session':'" + new SessionId(4, 4) + "','number':1}"))
+                        "{'command':'key.rename','session':'" + new IdempotencySessionId(4, 4) + "','number':1}"))
                 .contains("'key.rename' cannot be part of a session; send it without a number");
     }
 
@@ -177,7 +177,7 @@ final class SessionDeduplicationTest {
                     .as(stamp)
                     .contains("'code':'INVALID_ARGUMENT'");
         }
-        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new SessionId(6, 6))) {
+        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(6, 6))) {
             assertThat(proto.ask(5, 6, "kv.set {'key':'k','value':'v'}")).isEqualTo("INVALID_ARGUMENT");
             assertThat(proto.ask(-5, 0, "kv.set {'key':'k','value':'v'}")).isEqualTo("INVALID_ARGUMENT");
             assertThat(proto.ask(5, 0, "kv.set {'key':'k','value':'v'}")).contains("'written':true");
@@ -186,7 +186,7 @@ final class SessionDeduplicationTest {
 
     @Test
     void whatIsNoLongerKnownIsSaidAndNotExecuted() throws IOException {
-        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new SessionId(7, 7))) {
+        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(7, 7))) {
             String increment = "kv.incr {'key':'passed'}";
             assertThat(proto.ask(1, 1, increment)).contains("'value':1");
             assertThat(proto.ask(2, 1, increment)).contains("'value':2");
@@ -194,10 +194,10 @@ final class SessionDeduplicationTest {
             assertThat(proto.ask(3, 2, increment)).contains("'value':3");
             assertThat(proto.ask(1, 1, increment)).isEqualTo("SESSION_NUMBER_PASSED");
             assertThat(proto.ask(2, 2, increment)).contains("'value':2");
-            assertThat(proto.ask(3L + SessionLimits.WINDOW, 2, increment)).contains("'value':4");
+            assertThat(proto.ask(3L + IdempotencyLimits.WINDOW, 2, increment)).contains("'value':4");
             assertThat(proto.ask(3, 2, increment)).isEqualTo("SESSION_NUMBER_PASSED");
             assertThat(proto.ask(4, 2, increment)).contains("'value':5");
-            String large = "'" + "x".repeat(SessionLimits.VALUE_BYTES_MAX + 1) + "'";
+            String large = "'" + "x".repeat(IdempotencyLimits.VALUE_BYTES_MAX + 1) + "'";
             assertThat(proto.ask(0, 0, "kv.set {'key':'passed','value':" + large + "}"))
                     .contains("'written':true");
             assertThat(proto.ask(5, 2, "kv.getset {'key':'passed','value':'v'}"))
@@ -215,7 +215,7 @@ final class SessionDeduplicationTest {
             keys.append(i == 0 ? "'" : ",'").append("many").append(i).append('\'');
             pairs.append(i == 0 ? "'" : ",'").append("many").append(i).append("':'v'");
         }
-        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new SessionId(8, 8))) {
+        try (SessionTestClient proto = SessionTestClient.byProtobuf(server.port(), new IdempotencySessionId(8, 8))) {
             String set = "kv.mset {'pairs':{" + pairs + "}}";
             String delete = "kv.mdel {'keys':[" + keys + "]}";
             assertThat(proto.ask(1, 1, set)).isEqualTo("{'success':true}");

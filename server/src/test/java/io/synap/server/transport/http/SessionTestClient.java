@@ -2,7 +2,7 @@ package io.synap.server.transport.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
-import io.synap.protocol.operation.SessionId;
+import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.v1.Answer;
 import io.synap.protocol.v1.ClientFrame;
 import io.synap.protocol.v1.Request;
@@ -23,7 +23,7 @@ public interface SessionTestClient extends AutoCloseable {
     @Override
     void close() throws IOException;
 
-    static SessionTestClient byPost(HttpServerFixture server, SessionId session) {
+    static SessionTestClient byPost(HttpServerFixture server, IdempotencySessionId session) {
         return new SessionTestClient() {
             @Override
             public String ask(long number, long answeredBelow, String line) {
@@ -40,7 +40,7 @@ public interface SessionTestClient extends AutoCloseable {
         };
     }
 
-    static SessionTestClient byText(int port, SessionId session) throws IOException {
+    static SessionTestClient byText(int port, IdempotencySessionId session) throws IOException {
         RawWebSocketClient client = RawWebSocketClient.open(port, "/ws");
         return new SessionTestClient() {
             @Override
@@ -57,7 +57,7 @@ public interface SessionTestClient extends AutoCloseable {
     }
 
     /** The session is named once, by the first frame. */
-    static SessionTestClient byProtobuf(int port, SessionId session) throws IOException {
+    static SessionTestClient byProtobuf(int port, IdempotencySessionId session) throws IOException {
         RawWebSocketClient client = RawWebSocketClient.open(port, "/ws", "Sec-WebSocket-Protocol: synap.v1.proto");
         send(
                 client,
@@ -99,7 +99,7 @@ public interface SessionTestClient extends AutoCloseable {
         client.send(RawWebSocketClient.FIN | RawWebSocketClient.BINARY, frame.toByteArray());
     }
 
-    private static String envelope(SessionId session, long number, long answeredBelow, String line) {
+    private static String envelope(IdempotencySessionId session, long number, long answeredBelow, String line) {
         int space = line.indexOf(' ');
         String stamp = number == 0
                 ? ""

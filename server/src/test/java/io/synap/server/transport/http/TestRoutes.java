@@ -3,15 +3,15 @@ package io.synap.server.transport.http;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedLimits;
 import io.synap.server.data.pubsub.PubSubLimits;
@@ -67,12 +67,12 @@ public final class TestRoutes {
     }
 
     private static DataNode newNode() {
-        StorageEngine engine = new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1024));
+        StorageEngine engine = new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1024));
         return new DataNode(
                 engine,
                 null,
                 false,
-                new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+                new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));
     }

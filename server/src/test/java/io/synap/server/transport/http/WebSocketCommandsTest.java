@@ -10,7 +10,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -164,7 +164,7 @@ final class WebSocketCommandsTest {
     @Test
     void underFsyncAlwaysNoAnswerShowsWhatIsNotSynced() throws Exception {
         StorageEngine engine = HttpServerFixture.newEngine();
-        LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, 1 << 15, 2048, 8, 64 * 1024, 1 << 20, 600_000);
         NodePersistence kept = NodePersistence.open(
                 folder,
                 new PersistenceOptions(log, SnapshotOptions.defaults(), 1),

@@ -2,7 +2,7 @@ package io.synap.server.transport.mcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
@@ -91,12 +91,12 @@ final class McpAccessControlTest {
     void aReaderOfAllRoomsDoesNotSeeTheSecretsOfLogAnalysis() {
         String project = server.newProject();
         McpClient reader = granted("*", "read");
-        assertThat(reader.error("room_read", "room", MetadataStore.ROOM)).contains("NO_PERMISSION");
+        assertThat(reader.error("room_read", "room", ProjectMetadataStore.ROOM)).contains("NO_PERMISSION");
         assertThat(reader.call("room_list", "prefix", "{logs}:", "tier", "full").toString())
                 .contains(project)
-                .doesNotContain(MetadataStore.ROOM);
+                .doesNotContain(ProjectMetadataStore.ROOM);
         assertThat(granted("stream:{logs}:*", "read")
-                        .call("room_read", "room", MetadataStore.ROOM)
+                        .call("room_read", "room", ProjectMetadataStore.ROOM)
                         .toString())
                 .contains(project);
     }

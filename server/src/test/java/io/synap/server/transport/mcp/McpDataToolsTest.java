@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.server.extension.LogServerFixture;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -276,7 +276,7 @@ final class McpDataToolsTest {
                 IntStream.range(0, 60).boxed().collect(Collectors.toMap(i -> "h" + i, _ -> "\u754c".repeat(20)));
         MCP.call("queue_create", "queue", name, "tier", "minimal");
         MCP.call("room_create", "room", name, "tier", "minimal");
-        for (String tier : DetailTier.TEXTS) {
+        for (String tier : OutputDetailLevel.TEXTS) {
             Map<String, Object> values = new HashMap<>(Map.of("tier", tier, "event", "e", "event_offset", 0));
             values.putAll(Map.of(
                     "key", name + large, "queue", name, "room", name, "value", large, "payload", large, "data", wide));

@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
 import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.files.StoredFile;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -25,12 +25,12 @@ public final class BlockingFileStore {
         DiskFileStore disk = new DiskFileStore();
         return proxy(FileStore.class, (method, arguments) -> {
             Object result = invoke(method, disk, arguments);
-            return result instanceof StoredFile file ? held(file) : result;
+            return result instanceof FileHandle file ? held(file) : result;
         });
     }
 
-    private StoredFile held(StoredFile file) {
-        return proxy(StoredFile.class, (method, arguments) -> {
+    private FileHandle held(FileHandle file) {
+        return proxy(FileHandle.class, (method, arguments) -> {
             if (!method.getName().equals("sync") && !method.getName().equals("write")) {
                 return invoke(method, file, arguments);
             }

@@ -6,8 +6,8 @@ import io.synap.engine.StorageEngine;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.Eventually;
@@ -42,7 +42,7 @@ class RepliesAfterFsyncTest {
     private @Nullable NodePersistence persistence;
 
     private RespTestServer start(int ringBytes, int inlineBytesMax) {
-        LogOptions log = new LogOptions(FsyncPolicy.ALWAYS, ringBytes, inlineBytesMax, 8, 64L << 20, 64L << 20, 1000);
+        WalOptions log = new WalOptions(FsyncPolicy.ALWAYS, ringBytes, inlineBytesMax, 8, 64L << 20, 64L << 20, 1000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         Function<StorageEngine, @Nullable WriteAheadLog> open = engine -> {
             try {

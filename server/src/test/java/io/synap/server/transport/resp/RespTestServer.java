@@ -2,8 +2,8 @@ package io.synap.server.transport.resp;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.resp.RespLimits;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.server.DelayedQuorum;
@@ -18,12 +18,12 @@ import io.synap.server.core.account.TestAccounts;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.tls.ListenerTls;
 import io.synap.server.core.tls.PeerTls;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.data.pubsub.PubSubLimits;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.queue.QueueLimits;
@@ -34,7 +34,7 @@ import io.synap.server.transport.resp.command.RespAdminOperations;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
-import io.synap.server.transport.resp.stats.RespCounter;
+import io.synap.server.transport.resp.stats.RespCounterType;
 import io.synap.server.transport.resp.stats.RespMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -83,7 +83,7 @@ public final class RespTestServer implements AutoCloseable {
             NodeClock time,
             boolean late,
             AccessControl control) {
-        engine = new StorageEngine(new EngineOptions(7, AccessTracking.LRU, VALUE_BYTES_MAX));
+        engine = new StorageEngine(new EngineOptions(7, LruLfuMode.LRU, VALUE_BYTES_MAX));
         WriteAheadLog own = openLog.apply(engine);
         majority = own == null && late ? new DelayedQuorum.OfNode(engine) : null;
         WriteAheadLog log = majority == null ? own : majority.log();
@@ -91,7 +91,7 @@ public final class RespTestServer implements AutoCloseable {
                 engine,
                 log,
                 log != null,
-                new MemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
+                new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
                 time,
                 new SplittableRandom(1));
         RespSettings settings = change.apply(defaultSettings("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
@@ -275,7 +275,7 @@ public final class RespTestServer implements AutoCloseable {
 
     /** The number of connections that were closed because their buffers exceeded a limit. */
     public int bufferLimitsExceeded() {
-        return Math.toIntExact(metrics.sum(RespCounter.BUFFER_LIMITS_EXCEEDED));
+        return Math.toIntExact(metrics.sum(RespCounterType.BUFFER_LIMITS_EXCEEDED));
     }
 
     public SharedScriptState scripts() {
@@ -356,7 +356,7 @@ public final class RespTestServer implements AutoCloseable {
 
     /** Counts what the tests check. */
     private static RespCommandMetrics loopMetrics(RespMetrics transport) {
-        return new RespCommandMetrics(transport, new CommandMetrics(0, ""), Tracing.OFF);
+        return new RespCommandMetrics(transport, new CommandMetrics(0, ""), RequestTracer.OFF);
     }
 
     /** Settings with the default of every limit. */

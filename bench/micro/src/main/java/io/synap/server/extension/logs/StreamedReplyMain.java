@@ -3,7 +3,7 @@ package io.synap.server.extension.logs;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.synap.extension.command.ExtensionReply;
-import io.synap.logs.descriptor.ExportDescriptors;
+import io.synap.logs.descriptor.LogExportDescriptors;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.StubLogCommand;
 import java.io.IOException;
@@ -17,7 +17,7 @@ final class StreamedReplyMain {
     private StreamedReplyMain() {}
 
     public static void main(String[] arguments) throws IOException {
-        StubLogCommand command = StubLogCommand.of("GET", ExportDescriptors.EXPORT_ANALYSIS_HTML);
+        StubLogCommand command = StubLogCommand.of("GET", LogExportDescriptors.EXPORT_ANALYSIS_HTML);
         byte[] megabyte = new byte[1 << 20];
         ExtensionReply.Writer writer = out -> {
             for (int i = 0; i < 1000; i++) {

@@ -24,7 +24,7 @@ final class BenchmarkHtmlReport {
 
     private BenchmarkHtmlReport() {}
 
-    static ExtensionReply of(BenchmarkRun run) {
+    static ExtensionReply of(BuiltInBenchmarkRun run) {
         HtmlBuilder html = new HtmlBuilder()
                 .add("<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">")
                 .add("<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">")
@@ -43,14 +43,14 @@ final class BenchmarkHtmlReport {
         }
         html.add("<table><tr><th>Operation<th>Per second<th>p50<th>p99<th>Longest<th>Slower by<th>Than"
                 + " run<th>Verdict\n");
-        for (BenchmarkRun.Result each : run.results()) {
+        for (BuiltInBenchmarkRun.Result each : run.results()) {
             String verdict = Objects.requireNonNullElse(each.verdict(), "");
             html.add("<tr><th>{}<td>{}", each.operation(), String.format(Locale.ROOT, "%,d", each.perSecond()))
                     .add("<td>{}<td>{}<td>{}", micros(each.p50Ms()), micros(each.p99Ms()), micros(each.maxMs()))
                     .add("<td>{}<td>{}", each.change(), Objects.requireNonNullElse(each.comparedWith(), ""))
                     .add("<td class=\"{}\">{}\n", verdict, verdict);
         }
-        html.add("</table>\n<p>{}</p></main></body></html>\n", BenchmarkRun.MEASURES);
+        html.add("</table>\n<p>{}</p></main></body></html>\n", BuiltInBenchmarkRun.MEASURES);
         return new ExtensionReply.Bytes(
                 200,
                 Map.of("Content-Type", "text/html; charset=utf-8", "Content-Security-Policy", POLICY),

@@ -29,11 +29,11 @@ public final class BuiltInBenchmarkCommands {
     private static final Logger LOG = LoggerFactory.getLogger(BuiltInBenchmarkCommands.class);
 
     private final LogProjectStore store;
-    private final BenchmarkRunner runner;
+    private final BuiltInBenchmarkRunner runner;
 
     public BuiltInBenchmarkCommands(LogProjectStore store) {
         this.store = store;
-        this.runner = new BenchmarkRunner(store);
+        this.runner = new BuiltInBenchmarkRunner(store);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -66,9 +66,9 @@ public final class BuiltInBenchmarkCommands {
     }
 
     private ExtensionReply begin(ExtensionRequest request) {
-        BenchmarkRun run = new BenchmarkRun(
+        BuiltInBenchmarkRun run = new BuiltInBenchmarkRun(
                 UUID.randomUUID().toString().substring(24),
-                BenchmarkRun.RUNNING,
+                BuiltInBenchmarkRun.RUNNING,
                 store.nowMillis(),
                 families(request),
                 (int) request.integer(CLIENTS, 1),
@@ -83,15 +83,15 @@ public final class BuiltInBenchmarkCommands {
 
     private static List<String> families(ExtensionRequest request) {
         if (!request.has(FAMILIES)) {
-            return BenchmarkWorkload.FAMILIES;
+            return BuiltInBenchmarkLoad.FAMILIES;
         }
         JsonNode given = request.arguments().get(FAMILIES.name());
         List<String> names = given.valueStream().map(JsonNode::asText).toList();
-        if (!given.isArray() || names.isEmpty() || !BenchmarkWorkload.FAMILIES.containsAll(names)) {
+        if (!given.isArray() || names.isEmpty() || !BuiltInBenchmarkLoad.FAMILIES.containsAll(names)) {
             throw ExtensionRequest.invalid(
-                    "'families' must be a list of some of " + String.join(", ", BenchmarkWorkload.FAMILIES));
+                    "'families' must be a list of some of " + String.join(", ", BuiltInBenchmarkLoad.FAMILIES));
         }
-        return BenchmarkWorkload.FAMILIES.stream().filter(names::contains).toList();
+        return BuiltInBenchmarkLoad.FAMILIES.stream().filter(names::contains).toList();
     }
 
     private ExtensionReply cancel(ExtensionRequest request) {
@@ -101,14 +101,14 @@ public final class BuiltInBenchmarkCommands {
         return ExtensionReply.of(shown(find(id)));
     }
 
-    private BenchmarkRun find(String id) {
+    private BuiltInBenchmarkRun find(String id) {
         return runner.runs().stream()
                 .filter(run -> run.id().equals(id) || id.equals("latest"))
                 .findFirst()
                 .orElseThrow(() -> new SynapException(ErrorCode.BENCHMARK_NOT_FOUND));
     }
 
-    private static ObjectNode shown(BenchmarkRun run) {
-        return SnakeCaseJson.object(run).put("measures", BenchmarkRun.MEASURES);
+    private static ObjectNode shown(BuiltInBenchmarkRun run) {
+        return SnakeCaseJson.object(run).put("measures", BuiltInBenchmarkRun.MEASURES);
     }
 }

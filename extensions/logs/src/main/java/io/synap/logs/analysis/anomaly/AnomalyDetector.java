@@ -3,7 +3,7 @@ package io.synap.logs.analysis.anomaly;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
-import io.synap.logs.query.records.FilteredRecordScan.Progress;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -89,7 +89,7 @@ public final class AnomalyDetector {
             return;
         }
         records++;
-        RecordCountSeries pattern = counts.add(record);
+        LogCountSeries pattern = counts.add(record);
         if (pattern != null && options.kinds().contains(Kind.SESSION)) {
             sessions.add(record, pattern);
         }
@@ -108,7 +108,7 @@ public final class AnomalyDetector {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
-        DetectionWindows windows = DetectionWindows.of(counts, options, limits);
+        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, limits);
         List<AnomalyFinding> all = new ArrayList<>();
         if (options.kinds().contains(Kind.NEW_PATTERN)) {
             all.addAll(NewPatternDetector.findings(counts, known, options, windows.widthMillis()));

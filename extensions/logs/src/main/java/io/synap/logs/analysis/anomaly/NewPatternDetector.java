@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.parse.LogEntryLevel;
@@ -26,11 +26,11 @@ final class NewPatternDetector {
 
     static List<AnomalyFinding> findings(
             TimeBucketCounts counts, PatternLookup known, AnomalyDetector.Options options, long widthMillis) {
-        List<CountBucket> steps = counts.total.values().stream()
+        List<LogCountBucket> steps = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(each -> each.firstMillis))
                 .toList();
-        List<RecordCountSeries> patterns = counts.patterns.values().stream()
-                .sorted(Comparator.<RecordCountSeries>comparingLong(each -> each.all.firstMillis)
+        List<LogCountSeries> patterns = counts.patterns.values().stream()
+                .sorted(Comparator.<LogCountSeries>comparingLong(each -> each.all.firstMillis)
                         .thenComparing(each -> each.id))
                 .toList();
         long records = steps.stream().mapToLong(each -> each.count).sum();
@@ -41,7 +41,7 @@ final class NewPatternDetector {
         List<AnomalyFinding> found = new ArrayList<>();
         long passed = 0;
         for (int i = 0, step = 0, half = 0, earlier = 0; i < before.length; i++) {
-            RecordCountSeries pattern = patterns.get(i);
+            LogCountSeries pattern = patterns.get(i);
             for (; steps.get(step).lastMillis < pattern.all.firstMillis; step++) {
                 passed += steps.get(step).count;
             }
@@ -85,14 +85,14 @@ final class NewPatternDetector {
     }
 
     /** The records until the first pause of a window. */
-    private static CountBucket firstRun(RecordCountSeries pattern, long widthMillis) {
-        CountBucket run = new CountBucket();
-        List<CountBucket> cells = pattern.cells == null
+    private static LogCountBucket firstRun(LogCountSeries pattern, long widthMillis) {
+        LogCountBucket run = new LogCountBucket();
+        List<LogCountBucket> cells = pattern.cells == null
                 ? List.of(pattern.all)
                 : pattern.cells.values().stream()
                         .sorted(Comparator.comparingLong(each -> each.firstMillis))
                         .toList();
-        for (CountBucket each : cells) {
+        for (LogCountBucket each : cells) {
             if (run.count == 0 || each.firstMillis - run.lastMillis <= widthMillis) {
                 run.addAll(each);
             }
@@ -101,7 +101,7 @@ final class NewPatternDetector {
     }
 
     static AnomalyFinding finding(
-            RecordCountSeries pattern, CountBucket run, long before, double interval, AnomalySensitivity sensitivity) {
+            LogCountSeries pattern, LogCountBucket run, long before, double interval, AnomalySensitivity sensitivity) {
         double threshold = threshold(pattern.level, sensitivity);
         return pattern.finding(
                 Kind.NEW_PATTERN,

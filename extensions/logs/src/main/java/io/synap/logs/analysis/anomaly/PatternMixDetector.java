@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,15 +17,15 @@ final class PatternMixDetector {
     private static final int WINDOWS_MIN = 12;
 
     /** The pattern that is furthest above its baseline in a window. */
-    private record Lead(RecordCountSeries pattern, CountBucket cell, double surprise) {}
+    private record Lead(LogCountSeries pattern, LogCountBucket cell, double surprise) {}
 
-    private final DetectionWindows windows;
+    private final AnomalyTimeWindows windows;
     private final double[] records;
     private final double[] expected;
     private final double[] logRatios;
     private final @Nullable Lead[] leads;
 
-    PatternMixDetector(DetectionWindows windows) {
+    PatternMixDetector(AnomalyTimeWindows windows) {
         this.windows = windows;
         records = new double[windows.count()];
         expected = new double[windows.count()];
@@ -33,7 +33,7 @@ final class PatternMixDetector {
         leads = new Lead[windows.count()];
     }
 
-    void add(RecordCountSeries pattern, CountBucket[] cells, SeasonalBaseline baseline) {
+    void add(LogCountSeries pattern, LogCountBucket[] cells, SeasonalBaseline baseline) {
         for (int window = baseline.first; window <= baseline.last; window++) {
             double count = baseline.counts[window];
             double mean = baseline.expected[window];

@@ -1,9 +1,9 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.query.records.FilteredRecordScan.Progress;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -26,25 +26,25 @@ final class RateAnomalyDetector {
     /** A pause that is so many times longer is no chance, however much the load varies. */
     private static final double FAR_FACTOR = 6;
 
-    private final DetectionWindows windows;
+    private final AnomalyTimeWindows windows;
     private final AnomalySensitivity sensitivity;
     private final Set<String> limits;
     private final long[] local;
     private final double[] total;
-    private final Map<RecordCountSeries, double[]> ofSources = new HashMap<>();
-    private final List<RecordCountSeries> examined;
+    private final Map<LogCountSeries, double[]> ofSources = new HashMap<>();
+    private final List<LogCountSeries> examined;
     private final double deviations;
 
     RateAnomalyDetector(
-            TimeBucketCounts counts, DetectionWindows windows, AnomalySensitivity sensitivity, Set<String> limits) {
+            TimeBucketCounts counts, AnomalyTimeWindows windows, AnomalySensitivity sensitivity, Set<String> limits) {
         this.windows = windows;
         this.limits = limits;
         this.sensitivity = sensitivity;
         local = windows.local();
         total = counts(windows.cells(counts.total));
-        List<RecordCountSeries> all = Stream.concat(counts.sources.values().stream(), counts.patterns.values().stream())
+        List<LogCountSeries> all = Stream.concat(counts.sources.values().stream(), counts.patterns.values().stream())
                 .filter(each -> each.cells != null && each.all.count >= RECORDS_MIN && windows.count() >= WINDOWS_MIN)
-                .sorted(Comparator.comparing(RecordCountSeries::isError)
+                .sorted(Comparator.comparing(LogCountSeries::isError)
                         .thenComparingLong(each -> each.all.count)
                         .thenComparing(each -> each.id)
                         .reversed())
@@ -58,7 +58,7 @@ final class RateAnomalyDetector {
         deviations = sensitivity.deviations((double) examined.size() * windows.count());
     }
 
-    private static double[] counts(CountBucket[] cells) {
+    private static double[] counts(LogCountBucket[] cells) {
         return Arrays.stream(cells).mapToDouble(each -> (double) each.count).toArray();
     }
 
@@ -66,16 +66,16 @@ final class RateAnomalyDetector {
     List<AnomalyFinding> findings(List<AnomalyFinding> known, Progress progress) {
         List<AnomalyFinding> found = new ArrayList<>();
         PatternMixDetector mix = new PatternMixDetector(windows);
-        for (RecordCountSeries series : examined) {
+        for (LogCountSeries series : examined) {
             if (!progress.goesOn(1)) {
                 limits.add("The time ended before all patterns were examined for frequency and silence.");
                 return AnomalyDeduplicator.withoutRepeats(found);
             }
-            CountBucket[] cells = windows.cells(series.cells);
+            LogCountBucket[] cells = windows.cells(series.cells);
             SeasonalBaseline baseline = new SeasonalBaseline(counts(cells), local, windows.widthMillis());
             changes(series, cells, baseline, 1, found);
             changes(series, cells, baseline, -1, found);
-            List<AnomalyFinding> missedRuns = MissedRunDetector.missedRuns(series, cells, around(series), windows);
+            List<AnomalyFinding> missedRuns = PeriodicLogGapDetector.missedRuns(series, cells, around(series), windows);
             found.addAll(missedRuns);
             if (missedRuns.isEmpty()) {
                 silences(series, cells, baseline, found);
@@ -118,8 +118,8 @@ final class RateAnomalyDetector {
 
     /** @param sign 1 for rises, -1 for drops */
     private void changes(
-            RecordCountSeries series,
-            CountBucket[] cells,
+            LogCountSeries series,
+            LogCountBucket[] cells,
             SeasonalBaseline baseline,
             int sign,
             List<AnomalyFinding> found) {
@@ -172,14 +172,14 @@ final class RateAnomalyDetector {
     }
 
     /** The counts of the source of a pattern. While that is silent, the pattern is not missed. */
-    private double[] around(RecordCountSeries series) {
+    private double[] around(LogCountSeries series) {
         return series.source == null
                 ? total
                 : ofSources.computeIfAbsent(series.source, source -> counts(windows.cells(source.cells)));
     }
 
     /** The third longest one, and at least half a window. */
-    private double longPauseMillis(CountBucket[] cells, int[] active) {
+    private double longPauseMillis(LogCountBucket[] cells, int[] active) {
         long[] pauses = IntStream.range(1, active.length)
                 .mapToLong(i -> cells[active[i]].firstMillis - cells[active[i - 1]].lastMillis)
                 .sorted()
@@ -188,7 +188,7 @@ final class RateAnomalyDetector {
     }
 
     private void silences(
-            RecordCountSeries series, CountBucket[] cells, SeasonalBaseline baseline, List<AnomalyFinding> found) {
+            LogCountSeries series, LogCountBucket[] cells, SeasonalBaseline baseline, List<AnomalyFinding> found) {
         int[] active = IntStream.range(0, cells.length)
                 .filter(window -> cells[window].count > 0)
                 .toArray();
@@ -212,7 +212,7 @@ final class RateAnomalyDetector {
         double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
         double farMillis = FAR_FACTOR * longPauseMillis(cells, active);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
-            CountBucket before = cells[active[i]];
+            LogCountBucket before = cells[active[i]];
             long end = i + 1 < active.length ? cells[active[i + 1]].firstMillis : windows.endMillis();
             // The clump is a guess from the variation of the load. The pauses themselves know better.
             double clump = (double) (end - before.lastMillis) >= farMillis ? 1 : baseline.burstSize();
@@ -237,7 +237,7 @@ final class RateAnomalyDetector {
     }
 
     /** A pattern that ends after a short life belonged to a phase, such as a start. An error that stops is good news. */
-    private static boolean isMissed(RecordCountSeries series, boolean isEnd, int[] active, int windowCount) {
+    private static boolean isMissed(LogCountSeries series, boolean isEnd, int[] active, int windowCount) {
         int life = active[active.length - 1] - active[0] + 1;
         return !series.isPattern() || (!series.isError() && (!isEnd || life * 3 >= windowCount));
     }

@@ -6,8 +6,8 @@ import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.Comparator;
@@ -62,10 +62,10 @@ public final class RecentAnomalyDetector {
      */
     public static List<AnomalyFinding> recent(
             LogProjectStore store, String project, Duration window, AnomalySensitivity sensitivity) {
-        ProjectRooms rooms = store.rooms(project);
+        LogProjectRooms rooms = store.rooms(project);
         RecentAnomalyDetector recent = new RecentAnomalyDetector(store.nowMillis(), window, sensitivity);
         new StoredPatternReader(rooms)
-                .activeSince(recent.nowMillis - HISTORY_MILLIS - DetectionWindows.DAY_MILLIS)
+                .activeSince(recent.nowMillis - HISTORY_MILLIS - AnomalyTimeWindows.DAY_MILLIS)
                 .forEach(recent::add);
         return recent.findings();
     }
@@ -99,16 +99,16 @@ public final class RecentAnomalyDetector {
             return List.of();
         }
         long start = Math.max(startMillis, nowMillis - HISTORY_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
-        DetectionWindows windows = new DetectionWindows(
+        AnomalyTimeWindows windows = new AnomalyTimeWindows(
                 start, MINUTE_MILLIS, (int) ((nowMillis - start) / MINUTE_MILLIS) + 1, nowMillis, ZoneOffset.UTC);
         TimeBucketCounts counts = new TimeBucketCounts(new PatternLookup(Map.of(), Map.of()), new HashSet<>());
         counts.stepMillis = MINUTE_MILLIS;
         for (PatternActivity each : active.values()) {
-            RecordCountSeries series = series(each.pattern());
+            LogCountSeries series = series(each.pattern());
             series.cells = new TreeMap<>();
             for (PatternActivity.Span span : each.spans()) {
                 if (span.widthMillis() == MINUTE_MILLIS && span.startMillis() >= start) {
-                    for (CountBucket cell : List.of(
+                    for (LogCountBucket cell : List.of(
                             series.all,
                             counts.cell(series.cells, span.startMillis()),
                             counts.cell(counts.total, span.startMillis()))) {
@@ -132,10 +132,10 @@ public final class RecentAnomalyDetector {
     }
 
     /** While the whole project is silent, none of its patterns is missed. The stored counts do not tell the sources. */
-    private Stream<AnomalyFinding> silencesOfAll(TimeBucketCounts ofPatterns, DetectionWindows windows) {
-        RecordCountSeries project = new RecordCountSeries("", null);
+    private Stream<AnomalyFinding> silencesOfAll(TimeBucketCounts ofPatterns, AnomalyTimeWindows windows) {
+        LogCountSeries project = new LogCountSeries("", null);
         project.cells = ofPatterns.total;
-        for (RecordCountSeries each : ofPatterns.patterns.values()) {
+        for (LogCountSeries each : ofPatterns.patterns.values()) {
             project.all.addAll(each.all);
             project.level = each.level.compareTo(project.level) > 0 ? each.level : project.level;
         }
@@ -147,8 +147,8 @@ public final class RecentAnomalyDetector {
                         .filter(each -> each.toMs() - each.fromMs() >= LATE_MILLIS && !wasSoYesterday(each));
     }
 
-    private static RecordCountSeries series(PatternSummary pattern) {
-        RecordCountSeries series = new RecordCountSeries(pattern.id(), pattern.template());
+    private static LogCountSeries series(PatternSummary pattern) {
+        LogCountSeries series = new LogCountSeries(pattern.id(), pattern.template());
         series.level = LogEntryLevel.of(pattern.severity());
         return series;
     }
@@ -164,7 +164,7 @@ public final class RecentAnomalyDetector {
         return late.stream()
                 .filter(each -> first(each) >= fromMillis)
                 .<AnomalyFinding>mapMulti((each, out) -> {
-                    RecordCountSeries series = series(each);
+                    LogCountSeries series = series(each);
                     series.all.add(each.count(), first(each), Objects.requireNonNullElse(each.lastSeenMs(), nowMillis));
                     if (interval >= NewPatternDetector.threshold(series.level, sensitivity)) {
                         out.accept(
@@ -185,7 +185,7 @@ public final class RecentAnomalyDetector {
         List<PatternActivity> patterns = finding.patternId() == null
                 ? List.copyOf(active.values())
                 : Optional.ofNullable(active.get(finding.patternId())).stream().toList();
-        long hour = Math.ceilDiv(finding.fromMs() - DetectionWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
+        long hour = Math.ceilDiv(finding.fromMs() - AnomalyTimeWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
                 * HOUR_MILLIS;
         if (patterns.stream().allMatch(each -> first(each.pattern()) > hour) || finding.kind() == Kind.MIX) {
             return false;

@@ -33,18 +33,18 @@ final class SeasonalBaseline {
     /** In windows; 0 if the baseline has no season. */
     private final long period;
     /** Few peers make the expected count itself uncertain. */
-    private final double doubt;
+    private final double uncertainty;
 
     private final double spread;
 
-    /** @param local see {@link DetectionWindows#local} */
+    /** @param local see {@link AnomalyTimeWindows#local} */
     SeasonalBaseline(double[] counts, long[] local, long widthMillis) {
         this.counts = counts;
         this.local = local;
         int[] active = IntStream.range(0, counts.length)
                 .filter(window -> counts[window] > 0)
                 .toArray();
-        perDay = DetectionWindows.DAY_MILLIS / widthMillis;
+        perDay = AnomalyTimeWindows.DAY_MILLIS / widthMillis;
         int life = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
         // A rare pattern starts late by chance, and a daily one in the morning.
         boolean hasOwnLife =
@@ -62,7 +62,7 @@ final class SeasonalBaseline {
         if (period > 0) {
             seasonal(flat);
         }
-        doubt = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEERS_REACH, Math.max(2, span / period - 1)));
+        uncertainty = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEERS_REACH, Math.max(2, span / period - 1)));
         spread = spread();
     }
 
@@ -127,7 +127,7 @@ final class SeasonalBaseline {
 
     /** A count's z-score, with random noise and the usual variation combined. */
     double deviations(double count, double mean) {
-        double chance = 2 * RobustStatistics.surprise(count, mean) / doubt;
+        double chance = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
         double usual = Math.pow(ratio(count, mean) / spread, 2);
         return chance == 0 || usual == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / chance + 1 / usual);
     }

@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,8 +22,8 @@ final class SessionAnomalyDetector {
 
     private static final class Session {
         final String name;
-        final CountBucket all = new CountBucket();
-        final List<RecordCountSeries> patterns = new ArrayList<>(4);
+        final LogCountBucket all = new LogCountBucket();
+        final List<LogCountSeries> patterns = new ArrayList<>(4);
         /** A bit for each of the most common patterns. */
         long steps;
 
@@ -45,7 +45,7 @@ final class SessionAnomalyDetector {
         this.limits = limits;
     }
 
-    void add(Found record, RecordCountSeries pattern) {
+    void add(Found record, LogCountSeries pattern) {
         String name = AnomalyTextFormat.cut(
                 switch (attribute) {
                     case "trace_id" -> record.entry().traceId();
@@ -97,12 +97,12 @@ final class SessionAnomalyDetector {
         return List.copyOf(found.values());
     }
 
-    private static List<RecordCountSeries> markSteps(List<Session> all) {
-        Map<RecordCountSeries, Integer> counts = new HashMap<>();
+    private static List<LogCountSeries> markSteps(List<Session> all) {
+        Map<LogCountSeries, Integer> counts = new HashMap<>();
         all.forEach(session -> session.patterns.forEach(each -> counts.merge(each, 1, Integer::sum)));
-        List<RecordCountSeries> steps = counts.entrySet().stream()
+        List<LogCountSeries> steps = counts.entrySet().stream()
                 .filter(each -> each.getValue() >= SESSIONS_MIN)
-                .sorted(Map.Entry.<RecordCountSeries, Integer>comparingByValue()
+                .sorted(Map.Entry.<LogCountSeries, Integer>comparingByValue()
                         .reversed()
                         .thenComparing(each -> each.getKey().id))
                 .limit(Long.SIZE)
@@ -119,7 +119,7 @@ final class SessionAnomalyDetector {
     }
 
     private void rules(List<Session> all, Map<String, AnomalyFinding> found) {
-        List<RecordCountSeries> steps = markSteps(all);
+        List<LogCountSeries> steps = markSteps(all);
         int[][] both = new int[steps.size()][steps.size()];
         for (Session session : all) {
             for (long one = session.steps; one != 0; one &= one - 1) {
@@ -163,7 +163,7 @@ final class SessionAnomalyDetector {
             List<Session> all,
             long mask,
             long steps,
-            RecordCountSeries pattern,
+            LogCountSeries pattern,
             Measure measure,
             String text,
             Map<String, AnomalyFinding> found) {
@@ -175,11 +175,7 @@ final class SessionAnomalyDetector {
     }
 
     private static void report(
-            Session session,
-            RecordCountSeries pattern,
-            Measure measure,
-            String text,
-            Map<String, AnomalyFinding> found) {
+            Session session, LogCountSeries pattern, Measure measure, String text, Map<String, AnomalyFinding> found) {
         AnomalyFinding finding = pattern.finding(
                 Kind.SESSION, session.all.firstMillis, session.all.lastMillis + 1, measure, session.all, text);
         found.merge(
@@ -205,7 +201,7 @@ final class SessionAnomalyDetector {
                 report(
                         each,
                         each.patterns.stream()
-                                .max(Comparator.comparing((RecordCountSeries pattern) -> pattern.level)
+                                .max(Comparator.comparing((LogCountSeries pattern) -> pattern.level)
                                         .thenComparing(pattern -> pattern.id))
                                 .orElseThrow(),
                         new Measure(1 + Math.log10(size / threshold), size, median, threshold),

@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ final class SlowdownDetector {
     private static final double FACTOR_MIN = 3;
 
     private static final class Step {
-        final CountBucket records = new CountBucket();
+        final LogCountBucket records = new LogCountBucket();
         double logs;
         double squares;
 
@@ -90,7 +90,7 @@ final class SlowdownDetector {
     }
 
     /** @param durations how many are examined */
-    List<AnomalyFinding> findings(RecordCountSeries pattern, String name, String unit, int durations) {
+    List<AnomalyFinding> findings(LogCountSeries pattern, String name, String unit, int durations) {
         List<Step> all = Stream.concat(history.inOrder().stream(), examined.inOrder().stream())
                 .toList();
         if (all.size() < STEPS_MIN) {

@@ -27,12 +27,12 @@ final class TimeBucketCounts {
 
     private static final long HOUR_MILLIS = 3_600_000;
 
-    final Map<String, RecordCountSeries> patterns = new HashMap<>();
-    final Map<String, RecordCountSeries> sources = new HashMap<>();
+    final Map<String, LogCountSeries> patterns = new HashMap<>();
+    final Map<String, LogCountSeries> sources = new HashMap<>();
     /** All records. Its cells are never dropped. */
-    final Map<Long, CountBucket> total = new HashMap<>();
+    final Map<Long, LogCountBucket> total = new HashMap<>();
 
-    long stepMillis = DetectionWindows.WIDTHS_MILLIS.getFirst();
+    long stepMillis = AnomalyTimeWindows.WIDTHS_MILLIS.getFirst();
 
     private final PatternLookup known;
     private final Set<String> limits;
@@ -46,22 +46,22 @@ final class TimeBucketCounts {
 
     /** Returns the series of its pattern, or null if there is none. */
     @Nullable
-    RecordCountSeries add(Found record) {
+    LogCountSeries add(Found record) {
         cell(total, record.timeMillis()).add(record);
-        RecordCountSeries source = sources.get(record.source());
+        LogCountSeries source = sources.get(record.source());
         if (source == null && hasCapacity(sources, SOURCES_MAX, "sources")) {
-            source = new RecordCountSeries(record.source(), null);
+            source = new LogCountSeries(record.source(), null);
             sources.put(source.id, source);
         }
-        RecordCountSeries pattern = patterns.get(record.patternId());
+        LogCountSeries pattern = patterns.get(record.patternId());
         if (pattern == null && !record.patternId().isEmpty() && hasCapacity(patterns, PATTERNS_MAX, "patterns")) {
             // A known pattern shares its texts.
             PatternSummary summary = known.find(record.patternId()).orElse(null);
             pattern = summary == null
-                    ? new RecordCountSeries(
+                    ? new LogCountSeries(
                             record.patternId(),
                             AnomalyTextFormat.cut(record.stored().template()))
-                    : new RecordCountSeries(summary.id(), summary.template());
+                    : new LogCountSeries(summary.id(), summary.template());
             pattern.source = source;
             pattern.cells = summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.cells;
             patterns.put(pattern.id, pattern);
@@ -78,14 +78,14 @@ final class TimeBucketCounts {
         return pattern;
     }
 
-    private boolean hasCapacity(Map<String, RecordCountSeries> all, int max, String what) {
+    private boolean hasCapacity(Map<String, LogCountSeries> all, int max, String what) {
         if (all.size() == max) {
             limits.add("Only " + max + " " + what + " were examined.");
         }
         return all.size() < max;
     }
 
-    private void add(@Nullable RecordCountSeries series, Found record, LogEntryLevel level) {
+    private void add(@Nullable LogCountSeries series, Found record, LogEntryLevel level) {
         if (series != null) {
             series.all.add(record);
 
@@ -96,14 +96,14 @@ final class TimeBucketCounts {
         }
     }
 
-    CountBucket cell(Map<Long, CountBucket> steps, long millis) {
+    LogCountBucket cell(Map<Long, LogCountBucket> steps, long millis) {
         return steps.computeIfAbsent(Math.floorDiv(millis, stepMillis), step -> {
             cells++;
-            return new CountBucket();
+            return new LogCountBucket();
         });
     }
 
-    private Stream<RecordCountSeries> counted() {
+    private Stream<LogCountSeries> counted() {
         return Stream.concat(patterns.values().stream(), sources.values().stream())
                 .filter(each -> each.cells != null);
     }
@@ -111,20 +111,20 @@ final class TimeBucketCounts {
     private void shrink() {
         while (cells > CELLS_MAX * 3 / 4
                 && total.size() > (stepMillis < HOUR_MILLIS ? STEPS_MIN : HOURS_MIN)
-                && stepMillis < DetectionWindows.DAY_MILLIS) {
-            long wider = DetectionWindows.WIDTHS_MILLIS.get(DetectionWindows.WIDTHS_MILLIS.indexOf(stepMillis) + 1);
+                && stepMillis < AnomalyTimeWindows.DAY_MILLIS) {
+            long wider = AnomalyTimeWindows.WIDTHS_MILLIS.get(AnomalyTimeWindows.WIDTHS_MILLIS.indexOf(stepMillis) + 1);
             cells = 0;
             widen(total, wider / stepMillis);
             counted().forEach(each -> widen(each.cells, wider / stepMillis));
             stepMillis = wider;
         }
-        List<RecordCountSeries> rarestFirst = counted()
-                .sorted(Comparator.comparing((RecordCountSeries each) -> !each.isPattern())
-                        .thenComparing(RecordCountSeries::isError)
+        List<LogCountSeries> rarestFirst = counted()
+                .sorted(Comparator.comparing((LogCountSeries each) -> !each.isPattern())
+                        .thenComparing(LogCountSeries::isError)
                         .thenComparingLong(each ->
                                 known.find(each.id).map(PatternSummary::count).orElse(each.all.count)))
                 .toList();
-        for (RecordCountSeries each : rarestFirst) {
+        for (LogCountSeries each : rarestFirst) {
             if (cells > CELLS_MAX * 3 / 4 && each.cells != null) {
                 limits.add("The rarest patterns were not examined for frequency and silence.");
                 cells -= each.cells.size();
@@ -135,11 +135,11 @@ final class TimeBucketCounts {
         cells = Math.min(cells, CELLS_MAX * 3 / 4);
     }
 
-    private void widen(@Nullable Map<Long, CountBucket> steps, long factor) {
+    private void widen(@Nullable Map<Long, LogCountBucket> steps, long factor) {
         if (steps != null) {
-            Map<Long, CountBucket> narrow = new HashMap<>(steps);
+            Map<Long, LogCountBucket> narrow = new HashMap<>(steps);
             steps.clear();
-            narrow.forEach((step, cell) -> steps.merge(Math.floorDiv(step, factor), cell, CountBucket::addAll));
+            narrow.forEach((step, cell) -> steps.merge(Math.floorDiv(step, factor), cell, LogCountBucket::addAll));
             cells += steps.size();
         }
     }

@@ -3,7 +3,7 @@ package io.synap.logs.analysis.anomaly;
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
-import io.synap.logs.analysis.anomaly.RecordCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
 import io.synap.logs.mining.pattern.NumericVariableValue;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class ValueOutlierDetector {
     private static final double SHORT = 0.1;
 
     /** @param place the number of a variable and how many the template has, or 0 for an attribute */
-    private record Key(RecordCountSeries pattern, int place, int places, String attribute) {
+    private record Key(LogCountSeries pattern, int place, int places, String attribute) {
         String name() {
             return place == 0 ? "The attribute " + attribute : "Variable " + place;
         }
@@ -56,13 +56,13 @@ final class ValueOutlierDetector {
 
     /** The records with a value, before the examined range and in it. */
     private static final class Seen {
-        final CountBucket examined = new CountBucket();
+        final LogCountBucket examined = new LogCountBucket();
         long count;
         double max;
     }
 
     private static final class Variable {
-        final CountBucket all = new CountBucket();
+        final LogCountBucket all = new LogCountBucket();
         final TreeMap<Integer, Seen> numbers = new TreeMap<>();
         /** Null when there are too many. */
         @Nullable
@@ -86,7 +86,7 @@ final class ValueOutlierDetector {
         this.limits = limits;
     }
 
-    void add(Found record, RecordCountSeries pattern) {
+    void add(Found record, LogCountSeries pattern) {
         List<String> values = values(record.stored().template(), record.entry().message());
         for (int i = 0; i < values.size(); i++) {
             add(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
@@ -228,8 +228,8 @@ final class ValueOutlierDetector {
             double threshold = fence(byRank, count, outliers, logOdds);
             List<Seen> above =
                     falling.stream().filter(each -> each.max > threshold).toList();
-            CountBucket examined =
-                    above.stream().map(each -> each.examined).reduce(new CountBucket(), CountBucket::addAll);
+            LogCountBucket examined =
+                    above.stream().map(each -> each.examined).reduce(new LogCountBucket(), LogCountBucket::addAll);
             if (isException(
                     variable, above.stream().mapToLong(each -> each.count).sum(), examined)) {
                 Seen top = above.stream()
@@ -259,7 +259,7 @@ final class ValueOutlierDetector {
     }
 
     /** Values that come again and again are usual, however far they are from the others. */
-    private boolean isException(Variable variable, long count, CountBucket examined) {
+    private boolean isException(Variable variable, long count, LogCountBucket examined) {
         boolean isEpisode = examined.count * 10 >= count * 9
                 && (double) (examined.lastMillis - examined.firstMillis)
                         <= SHORT * (double) (variable.all.lastMillis - variable.all.firstMillis);

@@ -3,7 +3,7 @@ package io.synap.logs.analysis.classify;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.PatternSummary;
-import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.store.LogProjectStore;
 import java.util.Objects;
 import java.util.function.Function;
@@ -16,12 +16,12 @@ public final class CachingPatternClassifier {
 
     /** A pattern with its class, which is found when it is needed. Confined to one thread. */
     public final class Classified {
-        private final SampledPattern pattern;
+        private final PatternWithExample pattern;
         private final PatternClassifier classifier;
         private final long version;
         private @Nullable PatternClassification brief;
 
-        private Classified(SampledPattern pattern, PatternClassifier classifier, long version) {
+        private Classified(PatternWithExample pattern, PatternClassifier classifier, long version) {
             this.pattern = pattern;
             this.classifier = classifier;
             this.version = version;
@@ -79,12 +79,12 @@ public final class CachingPatternClassifier {
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
-    public Function<SampledPattern, Classified> of(String project) {
+    public Function<PatternWithExample, Classified> of(String project) {
         ClassificationRuleStore.Content content = new ClassificationRuleStore(store, project).read();
         PatternClassifier classifier = PatternClassifier.of(content);
         // The time tells the project from an earlier one with its id.
         long version =
-                ClassificationCache.hash(store.catalogue().project(project).createdMillis(), project + content);
+                ClassificationCache.hash(store.metadata().project(project).createdMillis(), project + content);
         return pattern -> new Classified(pattern, classifier, version);
     }
 }

@@ -19,8 +19,8 @@ final class ClassificationCache {
     private static final int VALUE_BITS = 14;
 
     private static final long USED = 1L << (VALUE_BITS - 1);
-    private static final List<ErrorCategory> CATEGORIES = List.of(ErrorCategory.values());
-    private static final List<ErrorSeverity> SEVERITIES = List.of(ErrorSeverity.values());
+    private static final List<LogErrorCategory> CATEGORIES = List.of(LogErrorCategory.values());
+    private static final List<LogErrorSeverity> SEVERITIES = List.of(LogErrorSeverity.values());
 
     private final AtomicLongArray slots = new AtomicLongArray(SLOTS);
 

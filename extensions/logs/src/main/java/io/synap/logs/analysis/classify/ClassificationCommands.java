@@ -6,8 +6,8 @@ import static io.synap.logs.descriptor.ClassificationDescriptors.CLASSIFICATION_
 import static io.synap.logs.descriptor.ClassificationDescriptors.MESSAGE;
 import static io.synap.logs.descriptor.ClassificationDescriptors.RULES;
 import static io.synap.logs.descriptor.ClassificationDescriptors.TEXT;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.LEVEL;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.LEVEL;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -19,7 +19,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.ClassificationDescriptors;
 import io.synap.logs.mining.pattern.PatternMiner;
 import io.synap.logs.mining.pattern.PatternSummary;
-import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -102,7 +102,7 @@ public final class ClassificationCommands {
 
     private static ExtensionReply shown(String text) {
         return ExtensionReply.of(SnakeCaseJson.object()
-                .<ObjectNode>set("rules", SnakeCaseJson.tree(RuleFileParser.read(text)))
+                .<ObjectNode>set("rules", SnakeCaseJson.tree(ClassificationRuleParser.read(text)))
                 .put("text", text));
     }
 
@@ -120,9 +120,9 @@ public final class ClassificationCommands {
     }
 
     private static String file(ExtensionRequest request) throws IOException {
-        byte[] bytes = request.body().readNBytes(RuleFileParser.BYTES_MAX + 1);
-        if (bytes.length > RuleFileParser.BYTES_MAX) {
-            throw RuleFileParser.tooLarge();
+        byte[] bytes = request.body().readNBytes(ClassificationRuleParser.BYTES_MAX + 1);
+        if (bytes.length > ClassificationRuleParser.BYTES_MAX) {
+            throw ClassificationRuleParser.tooLarge();
         }
         if (bytes.length == 0) {
             throw ExtensionRequest.invalid("the body is empty; send 'rules: []' to remove all rules");
@@ -140,7 +140,7 @@ public final class ClassificationCommands {
     private ExtensionReply setRules(ExtensionRequest request, String text) {
         ExtensionReply checked = shown(text);
         // The project must not be removed between its check and the creation of the room.
-        return store.catalogue().exclusively(() -> {
+        return store.metadata().exclusively(() -> {
             room(request).putRules(text);
             return checked;
         });
@@ -169,20 +169,21 @@ public final class ClassificationCommands {
     }
 
     private ExtensionReply correct(ExtensionRequest request) {
-        ErrorCategory category = choice(request, CLASSIFICATION_CATEGORY, ErrorCategory.CHOICES, ErrorCategory::of);
-        ErrorSeverity severity =
-                choice(request, CLASSIFICATION_SEVERITY, ErrorSeverity.CHOICES, ErrorSeverity::ofError);
+        LogErrorCategory category =
+                choice(request, CLASSIFICATION_CATEGORY, LogErrorCategory.CHOICES, LogErrorCategory::of);
+        LogErrorSeverity severity =
+                choice(request, CLASSIFICATION_SEVERITY, LogErrorSeverity.CHOICES, LogErrorSeverity::ofError);
         if (category == null && severity == null) {
             throw ExtensionRequest.invalid("category or severity is missing");
         }
-        if (category == ErrorCategory.NONE && severity != null) {
+        if (category == LogErrorCategory.NONE && severity != null) {
             throw ExtensionRequest.invalid("the category none has no severity");
         }
-        SampledPattern pattern = pattern(request);
+        PatternWithExample pattern = pattern(request);
         String id = pattern.summary().id();
         ClassificationCorrection correction =
                 new ClassificationCorrection(id, pattern.summary().template(), category, severity, store.nowMillis());
-        ClassificationRuleStore.Content changed = store.catalogue().exclusively(() -> {
+        ClassificationRuleStore.Content changed = store.metadata().exclusively(() -> {
             ClassificationRuleStore room = room(request);
             List<ClassificationCorrection> all = room.read().corrections();
             Set<String> replaced = correctedIds(all, pattern);
@@ -200,7 +201,7 @@ public final class ClassificationCommands {
         return ExtensionReply.of(PatternClassifier.of(changed).classify(pattern));
     }
 
-    private static Set<String> correctedIds(List<ClassificationCorrection> all, SampledPattern pattern) {
+    private static Set<String> correctedIds(List<ClassificationCorrection> all, PatternWithExample pattern) {
         return new ClassificationCorrectionIndex(all)
                 .of(pattern.ids(), pattern.summary().template()).stream()
                         .map(ClassificationCorrection::patternId)
@@ -215,7 +216,7 @@ public final class ClassificationCommands {
                 : null;
     }
 
-    private SampledPattern pattern(ExtensionRequest request) {
+    private PatternWithExample pattern(ExtensionRequest request) {
         return new StoredPatternReader(store.rooms(request.project()))
                 .sampled(StoredPatternReader.checkId(request.text(ID)));
     }
@@ -233,6 +234,6 @@ public final class ClassificationCommands {
             }
         }
         return ExtensionReply.of(Map.of(
-                "deleted", store.catalogue().exclusively(() -> room(request).remove(ids) > 0)));
+                "deleted", store.metadata().exclusively(() -> room(request).remove(ids) > 0)));
     }
 }

@@ -10,6 +10,6 @@ import org.jspecify.annotations.Nullable;
 record ClassificationCorrection(
         String patternId,
         String template,
-        @Nullable ErrorCategory category,
-        @Nullable ErrorSeverity severity,
+        @Nullable LogErrorCategory category,
+        @Nullable LogErrorSeverity severity,
         long correctedMs) {}

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_EMPTY)
 record ClassificationRule(
         String id,
-        @Nullable ErrorCategory category,
-        @Nullable ErrorSeverity severity,
+        @Nullable LogErrorCategory category,
+        @Nullable LogErrorSeverity severity,
         int weight,
         boolean failure,
         boolean enabled,
-        List<RulePhrase> any,
-        List<RulePhrase> with,
-        List<RulePhrase> unless) {}
+        List<ClassificationPhrase> any,
+        List<ClassificationPhrase> with,
+        List<ClassificationPhrase> unless) {}

@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 /** Rules, with their phrases by first word: matching does not take longer with rules about other words. Immutable. */
 final class ClassificationRuleSet {
     static final String BUILT_IN_TEXT = ClasspathResources.text(ClassificationRuleSet.class, "rules.yaml");
-    static final ClassificationRuleSet BUILT_IN = new ClassificationRuleSet(RuleFileParser.read(BUILT_IN_TEXT));
+    static final ClassificationRuleSet BUILT_IN =
+            new ClassificationRuleSet(ClassificationRuleParser.read(BUILT_IN_TEXT));
 
     /**
      * A rule that applies to an entry.
@@ -32,7 +33,7 @@ final class ClassificationRuleSet {
         UNLESS
     }
 
-    private record Use(int rule, Role role, RulePhrase phrase) {}
+    private record Use(int rule, Role role, ClassificationPhrase phrase) {}
 
     private final List<ClassificationRule> rules;
     private final Map<String, List<Use>> uses = new HashMap<>();
@@ -46,8 +47,8 @@ final class ClassificationRuleSet {
         }
     }
 
-    private void add(int rule, Role role, List<RulePhrase> phrases) {
-        for (RulePhrase each : phrases) {
+    private void add(int rule, Role role, List<ClassificationPhrase> phrases) {
+        for (ClassificationPhrase each : phrases) {
             uses.computeIfAbsent(each.head().getFirst(), _ -> new ArrayList<>()).add(new Use(rule, role, each));
         }
     }

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param evidence that for the category first, the strongest first
  */
 public record PatternClassification(
-        ErrorCategory category, ErrorSeverity severity, double confidence, List<Evidence> evidence) {
+        LogErrorCategory category, LogErrorSeverity severity, double confidence, List<Evidence> evidence) {
     static final PatternClassification NO_ERROR =
-            new PatternClassification(ErrorCategory.NONE, ErrorSeverity.NONE, 0, List.of());
+            new PatternClassification(LogErrorCategory.NONE, LogErrorSeverity.NONE, 0, List.of());
 
     /**
      * One reason for a category, a severity or both.
@@ -22,13 +22,13 @@ public record PatternClassification(
      */
     public record Evidence(
             String rule,
-            @Nullable ErrorCategory category,
-            @Nullable ErrorSeverity severity,
+            @Nullable LogErrorCategory category,
+            @Nullable LogErrorSeverity severity,
             String matched,
             double weight) {}
 
     /** Whether the pattern reports an error or a warning. */
     public boolean reportsError() {
-        return category != ErrorCategory.NONE;
+        return category != LogErrorCategory.NONE;
     }
 }

@@ -2,7 +2,7 @@ package io.synap.logs.analysis.classify;
 
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.classify.PatternClassification.Evidence;
-import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ public final class PatternClassifier {
     }
 
     static PatternClassifier of(ClassificationRuleStore.Content content) {
-        return new PatternClassifier(RuleFileParser.read(content.rules()), content.corrections());
+        return new PatternClassifier(ClassificationRuleParser.read(content.rules()), content.corrections());
     }
 
     /**
@@ -70,7 +70,7 @@ public final class PatternClassifier {
     }
 
     /** Classifies a stored pattern, as its details show it. */
-    public PatternClassification classify(SampledPattern pattern) {
+    public PatternClassification classify(PatternWithExample pattern) {
         return classify(
                 pattern.ids(),
                 pattern.summary().template(),
@@ -95,7 +95,7 @@ public final class PatternClassifier {
                 corrections.similarTo(passages.getFirst().words())) {
             boolean isClose = each.similarity() >= CLOSE_SIMILARITY;
             if (!own.contains(each.correction())
-                    && (isClose || each.correction().category() != ErrorCategory.NONE)) {
+                    && (isClose || each.correction().category() != LogErrorCategory.NONE)) {
                 evidence(each).ifPresent(evidence::add);
                 isError |= isClose && each.correction().category() != null;
             }
@@ -123,7 +123,7 @@ public final class PatternClassifier {
 
     private static Optional<Evidence> evidence(ClassificationCorrectionIndex.Similar similar) {
         ClassificationCorrection correction = similar.correction();
-        ErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
+        LogErrorSeverity severity = similar.similarity() >= SEVERITY_SIMILARITY ? correction.severity() : null;
         double weight = rounded(SIMILAR_WEIGHT * similar.similarity() * similar.similarity());
         return correction.category() == null && severity == null
                 ? Optional.empty()
@@ -150,15 +150,15 @@ public final class PatternClassifier {
     }
 
     private static PatternClassification decide(
-            List<Evidence> evidence, LogEntryLevel level, @Nullable ErrorCategory corrected) {
+            List<Evidence> evidence, LogEntryLevel level, @Nullable LogErrorCategory corrected) {
         evidence.sort(Comparator.comparingDouble(Evidence::weight).reversed());
-        Map<ErrorCategory, Double> scores = scores(evidence);
-        ErrorCategory category = corrected != null
+        Map<LogErrorCategory, Double> scores = scores(evidence);
+        LogErrorCategory category = corrected != null
                 ? corrected
                 : scores.entrySet().stream()
                         .max(Map.Entry.comparingByValue())
                         .map(Map.Entry::getKey)
-                        .orElse(ErrorCategory.CODE);
+                        .orElse(LogErrorCategory.CODE);
         double score = scores.getOrDefault(category, 0.0);
         scores.remove(category);
         double rival = scores.values().stream().max(Double::compare).orElse(0.0);
@@ -167,10 +167,11 @@ public final class PatternClassifier {
         Map<Boolean, List<Evidence>> agrees = evidence.stream()
                 .collect(Collectors.partitioningBy(each -> each.category() == null || each.category() == category));
         List<Evidence> shown = new ArrayList<>(agrees.getOrDefault(true, List.of()));
-        Optional<ErrorSeverity> named =
+        Optional<LogErrorSeverity> named =
                 shown.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
-        ErrorSeverity severity = category == ErrorCategory.NONE ? ErrorSeverity.NONE : named.orElse(severityOf(level));
-        if (named.isEmpty() && category != ErrorCategory.NONE) {
+        LogErrorSeverity severity =
+                category == LogErrorCategory.NONE ? LogErrorSeverity.NONE : named.orElse(severityOf(level));
+        if (named.isEmpty() && category != LogErrorCategory.NONE) {
             shown.add(new Evidence("level", null, severity, level.text(), 0));
         }
         shown.addAll(agrees.getOrDefault(false, List.of()));
@@ -182,8 +183,8 @@ public final class PatternClassifier {
     }
 
     /** Each further reason counts half as much as the one before, so that many weak ones do not outweigh a cause. */
-    private static Map<ErrorCategory, Double> scores(List<Evidence> strongestFirst) {
-        Map<ErrorCategory, Double> scores = new EnumMap<>(ErrorCategory.class);
+    private static Map<LogErrorCategory, Double> scores(List<Evidence> strongestFirst) {
+        Map<LogErrorCategory, Double> scores = new EnumMap<>(LogErrorCategory.class);
         for (Evidence each : strongestFirst.reversed()) {
             if (each.category() != null) {
                 scores.merge(each.category(), each.weight(), (weaker, weight) -> weight + weaker / 2);
@@ -192,12 +193,12 @@ public final class PatternClassifier {
         return scores;
     }
 
-    private static ErrorSeverity severityOf(LogEntryLevel level) {
+    private static LogErrorSeverity severityOf(LogEntryLevel level) {
         return switch (level) {
-            case FATAL -> ErrorSeverity.CRITICAL;
-            case ERROR -> ErrorSeverity.HIGH;
-            case WARN, UNKNOWN -> ErrorSeverity.MEDIUM;
-            case INFO, DEBUG, TRACE -> ErrorSeverity.LOW;
+            case FATAL -> LogErrorSeverity.CRITICAL;
+            case ERROR -> LogErrorSeverity.HIGH;
+            case WARN, UNKNOWN -> LogErrorSeverity.MEDIUM;
+            case INFO, DEBUG, TRACE -> LogErrorSeverity.LOW;
         };
     }
 

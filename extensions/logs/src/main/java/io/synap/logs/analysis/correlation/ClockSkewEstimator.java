@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.correlation;
 
 import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.query.records.FilteredRecordScan.Progress;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -115,7 +115,7 @@ final class ClockSkewEstimator {
         known.forEach(each -> each.skew = ClockSkew.REFERENCE);
         BiFunction<Clock, Clock, @Nullable ClockSkew> byIds =
                 (base, own) -> own.ids.against(base.ids, Math.max(base.stepMillis, own.stepMillis));
-        EventSkewEstimator events = new EventSkewEstimator(skewMillisMax);
+        CorrelationSkewEstimator events = new CorrelationSkewEstimator(skewMillisMax);
         // Ids are the better evidence, also through a third source.
         for (int withIds = 0, withEvents = 0; withEvents < known.size(); ) {
             if (withIds < known.size()) {
@@ -146,7 +146,7 @@ final class ClockSkewEstimator {
         }
     }
 
-    private static @Nullable ClockSkew byEvents(EventSkewEstimator events, Clock base, Clock own) {
+    private static @Nullable ClockSkew byEvents(CorrelationSkewEstimator events, Clock base, Clock own) {
         long step = Math.max(base.stepMillis, own.stepMillis);
         List<long[]> ofBase = base.events();
         List<long[]> ofOwn = own.events();

@@ -1,28 +1,28 @@
 package io.synap.logs.analysis.correlation;
 
-import static io.synap.logs.descriptor.FindingDescriptors.ACROSS;
-import static io.synap.logs.descriptor.FindingDescriptors.APPLY_SKEW;
-import static io.synap.logs.descriptor.FindingDescriptors.BUCKETS;
-import static io.synap.logs.descriptor.FindingDescriptors.BY;
-import static io.synap.logs.descriptor.FindingDescriptors.ID_ATTRIBUTE;
-import static io.synap.logs.descriptor.FindingDescriptors.LAG_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.PROJECTS;
-import static io.synap.logs.descriptor.FindingDescriptors.REFERENCE;
-import static io.synap.logs.descriptor.FindingDescriptors.SENSITIVITY;
-import static io.synap.logs.descriptor.FindingDescriptors.SKEW_MAX_MS;
-import static io.synap.logs.descriptor.FindingDescriptors.SUPPORT_MIN;
+import static io.synap.logs.descriptor.LogFindingDescriptors.ACROSS;
+import static io.synap.logs.descriptor.LogFindingDescriptors.APPLY_SKEW;
+import static io.synap.logs.descriptor.LogFindingDescriptors.BUCKETS;
+import static io.synap.logs.descriptor.LogFindingDescriptors.BY;
+import static io.synap.logs.descriptor.LogFindingDescriptors.ID_ATTRIBUTE;
+import static io.synap.logs.descriptor.LogFindingDescriptors.LAG_MS;
+import static io.synap.logs.descriptor.LogFindingDescriptors.PROJECTS;
+import static io.synap.logs.descriptor.LogFindingDescriptors.REFERENCE;
+import static io.synap.logs.descriptor.LogFindingDescriptors.SENSITIVITY;
+import static io.synap.logs.descriptor.LogFindingDescriptors.SKEW_MAX_MS;
+import static io.synap.logs.descriptor.LogFindingDescriptors.SUPPORT_MIN;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
-import io.synap.logs.analysis.anomaly.FullScanRunner;
-import io.synap.logs.analysis.correlation.CorrelationDetector.By;
-import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.analysis.anomaly.LogScanExecutor;
+import io.synap.logs.analysis.correlation.CorrelationDetector.Dimension;
+import io.synap.logs.descriptor.LogFindingDescriptors;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.PatternLookup;
-import io.synap.logs.query.records.FilteredRecordScan;
-import io.synap.logs.query.records.FilteredRecordScan.Progress;
+import io.synap.logs.query.records.FilteredLogScan;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
@@ -40,21 +40,21 @@ public final class CorrelationCommands {
     private static final long HOUR_MILLIS = 3_600_000;
 
     private final LogProjectStore store;
-    private final FullScanRunner calculations;
+    private final LogScanExecutor calculations;
 
-    public CorrelationCommands(LogProjectStore store, FullScanRunner calculations) {
+    public CorrelationCommands(LogProjectStore store, LogScanExecutor calculations) {
         this.store = store;
         this.calculations = calculations;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(
-                FindingDescriptors.FIND_CORRELATIONS,
+                LogFindingDescriptors.FIND_CORRELATIONS,
                 calculations.handler((request, time) -> find(request, time, false)));
         handlers.add(
-                FindingDescriptors.FIND_ERROR_CORRELATIONS,
+                LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
                 calculations.handler((request, time) -> find(request, time, true)));
-        handlers.add(FindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
+        handlers.add(LogFindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
     }
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
@@ -63,12 +63,12 @@ public final class CorrelationCommands {
         further.forEach(each -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", each)));
         return Stream.concat(Stream.of(request.project()), further.stream())
                 .distinct()
-                .map(each -> store.catalogue().project(each).id())
+                .map(each -> store.metadata().project(each).id())
                 .toList();
     }
 
     private boolean isBehind(ExtensionRequest request) {
-        return projects(request).stream().anyMatch(each -> FilteredRecordScan.isBehind(store, each));
+        return projects(request).stream().anyMatch(each -> FilteredLogScan.isBehind(store, each));
     }
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
@@ -81,7 +81,7 @@ public final class CorrelationCommands {
             Progress share = Progress.within(
                     time.minusNanos(System.nanoTime() - startNanos).dividedBy(projects.size() - i));
             ObjectNode filters = request.arguments().deepCopy().put("project", projects.get(i));
-            FilteredRecordScan selection = new FilteredRecordScan(store, projects.get(i), filters);
+            FilteredLogScan selection = new FilteredLogScan(store, projects.get(i), filters);
             start.accept(selection.patterns());
             hasReadAll &= selection.forEachNewestFirst(reader, share);
         }
@@ -89,10 +89,10 @@ public final class CorrelationCommands {
     }
 
     private ObjectNode find(ExtensionRequest request, Duration time, boolean errors) {
-        By by = switch (request.text(BY, "pattern")) {
-            case "pattern" -> By.PATTERN;
-            case "source" -> By.SOURCE;
-            case "project" -> By.PROJECT;
+        Dimension by = switch (request.text(BY, "pattern")) {
+            case "pattern" -> Dimension.PATTERN;
+            case "source" -> Dimension.SOURCE;
+            case "project" -> Dimension.PROJECT;
             default -> throw ExtensionRequest.invalid("by must be pattern, source or project");
         };
         CorrelationDetector.Options usual = CorrelationDetector.Options.DEFAULT;
@@ -105,20 +105,20 @@ public final class CorrelationCommands {
                         AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
                         errors,
                         request.flag(ACROSS),
-                        FullScanRunner.limit(request)));
+                        LogScanExecutor.limit(request)));
         boolean isBehind = isBehind(request);
         Progress whole = Progress.within(time);
         boolean hasReadAll =
                 read(request, time.multipliedBy(3).dividedBy(4), correlations::continueWith, correlations::add);
         CorrelationDetector.Result result = correlations.result(whole);
-        return FullScanRunner.answer(result, result.limitsReached(), hasReadAll, isBehind);
+        return LogScanExecutor.answer(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
     private ObjectNode multiLog(ExtensionRequest request, Duration time) {
         String reference = request.text(REFERENCE, "");
         long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6);
         int buckets = (int) request.integer(BUCKETS, 100);
-        int limit = FullScanRunner.limit(request);
+        int limit = LogScanExecutor.limit(request);
         boolean appliesSkew = request.flag(APPLY_SKEW);
         Set<String> limits = new TreeSet<>();
         ClockSkewEstimator clocks = new ClockSkewEstimator(request.text(ID_ATTRIBUTE, ""), limits);
@@ -137,10 +137,10 @@ public final class CorrelationCommands {
         hasReadAll &= read(request, reading, patterns -> {}, timeline::add);
         MultiSourceTimeline.Result result = timeline.result(
                 limit,
-                origin -> store.catalogue()
+                origin -> store.metadata()
                         .find(UploadedFileMetadata.KIND, origin.project(), origin.source())
                         .map(UploadedFileMetadata::name)
                         .orElse(null));
-        return FullScanRunner.answer(result, limits, hasReadAll, isBehind);
+        return LogScanExecutor.answer(result, limits, hasReadAll, isBehind);
     }
 }

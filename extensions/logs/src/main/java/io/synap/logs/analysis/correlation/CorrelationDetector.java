@@ -2,11 +2,11 @@ package io.synap.logs.analysis.correlation;
 
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
-import io.synap.logs.analysis.correlation.Correlation.Party;
+import io.synap.logs.analysis.correlation.CorrelationFinding.Subject;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.parse.LogEntryLevel;
-import io.synap.logs.query.records.FilteredRecordScan.Progress;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CorrelationDetector {
     /** The grouping key. */
-    public enum By {
+    public enum Dimension {
         PATTERN,
         SOURCE,
         PROJECT
@@ -35,7 +35,7 @@ public final class CorrelationDetector {
      * @param limit the most pairs in the result
      */
     public record Options(
-            By by,
+            Dimension by,
             long lagMillis,
             int supportMin,
             AnomalySensitivity sensitivity,
@@ -44,11 +44,11 @@ public final class CorrelationDetector {
             int limit) {
         /** Pairs of patterns. */
         public static final Options DEFAULT =
-                new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
+                new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, false, false, 100);
 
         /** Pairs with a pattern of errors. */
         public static final Options ERRORS =
-                new Options(By.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
+                new Options(Dimension.PATTERN, 60_000, 3, AnomalySensitivity.MEDIUM, true, false, 100);
     }
 
     /**
@@ -58,7 +58,7 @@ public final class CorrelationDetector {
      * @param limitsReached what was left out to bound the memory and the time, as sentences
      */
     public record Result(
-            List<Correlation> correlations, int total, long records, int compared, List<String> limitsReached) {}
+            List<CorrelationFinding> correlations, int total, long records, int compared, List<String> limitsReached) {}
 
     private static final int PLACES_MAX = 1_000_000;
     private static final int TALLIES_MAX = 20_000;
@@ -152,7 +152,7 @@ public final class CorrelationDetector {
             return tally;
         }
         PatternSummary pattern =
-                options.by() == By.PATTERN ? known.find(key.id()).orElse(null) : null;
+                options.by() == Dimension.PATTERN ? known.find(key.id()).orElse(null) : null;
         if (pattern != null && (pattern.ignored() || pattern.count() < options.supportMin())) {
             return null;
         }
@@ -186,14 +186,14 @@ public final class CorrelationDetector {
                 endMillis,
                 options.supportMin(),
                 options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()) + CAUTION);
-        Map<Set<Key>, Correlation> best = new HashMap<>();
+        Map<Set<Key>, CorrelationFinding> best = new HashMap<>();
         long lag = options.lagMillis();
         for (int i = 0; i < LAGS && (i == 0 || lag >= LAG_MILLIS_MIN); i++, lag = Math.ceilDiv(lag, 8)) {
             compare(compared, lag, pairs, best, progress);
         }
-        List<Correlation> found = best.values().stream()
-                .sorted(Comparator.comparingDouble((Correlation each) -> -each.score())
-                        .thenComparing(Correlation::toString))
+        List<CorrelationFinding> found = best.values().stream()
+                .sorted(Comparator.comparingDouble((CorrelationFinding each) -> -each.score())
+                        .thenComparing(CorrelationFinding::toString))
                 .limit(options.limit())
                 .toList();
         return new Result(found, best.size(), records, compared.size(), List.copyOf(limits));
@@ -203,7 +203,7 @@ public final class CorrelationDetector {
             List<Tally> all,
             long lagMillis,
             PairCorrelationTester pairs,
-            Map<Set<Key>, Correlation> best,
+            Map<Set<Key>, CorrelationFinding> best,
             Progress progress) {
         List<OccurrenceTimeline> tracks = all.stream()
                 .map(each -> new OccurrenceTimeline(each.moments, lagMillis))
@@ -216,7 +216,7 @@ public final class CorrelationDetector {
                 }
                 Tally one = all.get(i);
                 Tally other = all.get(j);
-                Correlation found = i != j && isWanted(one, other)
+                CorrelationFinding found = i != j && isWanted(one, other)
                         ? pairs.test(party(one), tracks.get(i), party(other), tracks.get(j))
                         : null;
                 if (found != null) {
@@ -236,9 +236,9 @@ public final class CorrelationDetector {
         return (!options.errors() || one.isError() || other.isError()) && (!options.across() || isAcross);
     }
 
-    private Party party(Tally tally) {
-        boolean isPattern = options.by() == By.PATTERN;
-        return new Party(
+    private Subject party(Tally tally) {
+        boolean isPattern = options.by() == Dimension.PATTERN;
+        return new Subject(
                 tally.key.project(),
                 tally.source,
                 isPattern ? tally.key.id() : null,

@@ -2,7 +2,7 @@ package io.synap.logs.analysis.correlation;
 
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
 import io.synap.logs.analysis.anomaly.RobustStatistics;
-import io.synap.logs.analysis.correlation.Correlation.Party;
+import io.synap.logs.analysis.correlation.CorrelationFinding.Subject;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     private static final double LEADS = 0.75;
 
     @Nullable
-    Correlation test(Party first, OccurrenceTimeline one, Party second, OccurrenceTimeline other) {
+    CorrelationFinding test(Subject first, OccurrenceTimeline one, Subject second, OccurrenceTimeline other) {
         if (one.onsets.length < supportMin || other.times.length < supportMin || !isPromising(one, other)) {
             return null;
         }
@@ -59,7 +59,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         // Some of the earlier ones are there by chance.
         boolean leads =
                 lag > 0 && (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
-        return new Correlation(
+        return new CorrelationFinding(
                 first,
                 second,
                 followed.length,

@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.duration;
 
-import io.synap.logs.descriptor.FindingDescriptors;
+import io.synap.logs.descriptor.LogFindingDescriptors;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -17,7 +17,7 @@ import java.util.Map;
  */
 public final class BottleneckDetector {
     /** Each takes at most 20 KB. */
-    static final int SERIES_MAX = (int) FindingDescriptors.FINDING_LIMIT.max();
+    static final int SERIES_MAX = (int) LogFindingDescriptors.FINDING_LIMIT.max();
 
     private static final MathContext DIGITS = new MathContext(5);
     /** So that a duration of 0 has a logarithm. */
@@ -53,7 +53,7 @@ public final class BottleneckDetector {
 
     private record Key(String patternId, String name) {}
 
-    private record Series(Key key, String template, DurationHistogram values, TimeStepSums logs) {}
+    private record Series(Key key, String template, DurationHistogram values, TimeBucketSums logs) {}
 
     private final PatternLookup patterns;
     private final DurationExtractor durations = new DurationExtractor();
@@ -75,7 +75,8 @@ public final class BottleneckDetector {
                 return;
             }
             Series own = series.computeIfAbsent(
-                    key, _ -> new Series(key, record.stored().template(), new DurationHistogram(), new TimeStepSums()));
+                    key,
+                    _ -> new Series(key, record.stored().template(), new DurationHistogram(), new TimeBucketSums()));
             own.values().add(millis);
             own.logs().add(record.timeMillis(), Math.log(millis == 0 ? ZERO_MILLIS : millis));
         });

@@ -25,8 +25,8 @@ final class DurationTrend {
     private final double[] logs;
 
     /** @param steps with the sums of logarithms */
-    DurationTrend(TimeStepSums steps) {
-        SortedMap<Long, TimeStepSums.Step> all = steps.byStart();
+    DurationTrend(TimeBucketSums steps) {
+        SortedMap<Long, TimeBucketSums.Step> all = steps.byStart();
         starts = all.keySet().stream().mapToLong(each -> each).toArray();
         logs = all.values().stream()
                 .mapToDouble(each -> each.sum() / (double) each.count())

@@ -5,7 +5,7 @@ import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_ID;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.TAG;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.TEXT;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.DELETED;
+import static io.synap.logs.descriptor.LogCommandFields.DELETED;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;

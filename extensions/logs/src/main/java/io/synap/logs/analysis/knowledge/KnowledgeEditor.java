@@ -6,7 +6,7 @@ import static io.synap.logs.descriptor.KnowledgeDescriptors.ID;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.PATTERN_IDS;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.TEMPLATE;
 import static io.synap.logs.descriptor.KnowledgeDescriptors.VERSION;
-import static io.synap.logs.descriptor.LogFields.HARD;
+import static io.synap.logs.descriptor.LogCommandFields.HARD;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;

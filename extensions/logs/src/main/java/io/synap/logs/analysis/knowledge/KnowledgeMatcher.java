@@ -2,7 +2,7 @@ package io.synap.logs.analysis.knowledge;
 
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester.Reason;
-import io.synap.logs.query.semantic.MessageTerms;
+import io.synap.logs.query.semantic.LogMessageTerms;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -35,7 +35,7 @@ final class KnowledgeMatcher {
 
     private final Set<String> patternIds;
     private final List<String> texts;
-    private final List<MessageTerms> wordings;
+    private final List<LogMessageTerms> wordings;
     private final String line;
     private final double relevanceMin;
 
@@ -54,7 +54,7 @@ final class KnowledgeMatcher {
                 .filter(text -> !text.isEmpty())
                 .distinct()
                 .toList();
-        wordings = this.texts.stream().map(MessageTerms::new).toList();
+        wordings = this.texts.stream().map(LogMessageTerms::new).toList();
     }
 
     private static String blanks(String text) {
@@ -67,13 +67,13 @@ final class KnowledgeMatcher {
     /** The text to embed for an entry. */
     static String plain(KnowledgeContent entry) {
         String message = entry.template().isBlank() ? entry.example() : entry.template();
-        return TextTruncation.cut(MessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
+        return TextTruncation.cut(LogMessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
     }
 
     /** The query's texts to embed. */
     List<String> plain() {
         return wordings.stream()
-                .map(MessageTerms::plain)
+                .map(LogMessageTerms::plain)
                 .filter(text -> !text.isEmpty())
                 .toList();
     }
@@ -93,17 +93,17 @@ final class KnowledgeMatcher {
         if (sharesTemplate(line, entry) || texts.stream().anyMatch(text -> sharesTemplate(text, entry))) {
             all.add(new Reason("template", TEMPLATE_SCORE, "the message has the same form"));
         }
-        List<MessageTerms> parts = Stream.of(entry.title(), entry.template(), entry.example())
-                .map(MessageTerms::new)
+        List<LogMessageTerms> parts = Stream.of(entry.title(), entry.template(), entry.example())
+                .map(LogMessageTerms::new)
                 .toList();
-        MessageTerms whole = new MessageTerms(String.join(
+        LogMessageTerms whole = new LogMessageTerms(String.join(
                 " ", entry.title(), entry.template(), entry.example(), entry.cause(), String.join(" ", entry.tags())));
         Reason words = new Reason("words", 0, "");
         double synonyms = 0;
-        for (MessageTerms asked : wordings) {
-            MessageTerms.Share known = asked.foundIn(whole);
-            for (MessageTerms part : parts) {
-                MessageTerms.Share found = part.foundIn(asked);
+        for (LogMessageTerms asked : wordings) {
+            LogMessageTerms.Share known = asked.foundIn(whole);
+            for (LogMessageTerms part : parts) {
+                LogMessageTerms.Share found = part.foundIn(asked);
                 double literal = TEXT_SCORE_MAX * Math.sqrt(known.literal() * found.literal());
                 if (literal > words.score()) {
                     words = new Reason("words", literal, String.join(", ", asked.sharedWith(whole)));
@@ -134,12 +134,12 @@ final class KnowledgeMatcher {
     /** The text fits the entry's template, or is a template that has widened since the entry was written. */
     private static boolean sharesTemplate(String text, KnowledgeContent entry) {
         String template = blanks(entry.template());
-        return (fits(template, text) && new MessageTerms(template).size() >= WORDS_MIN)
+        return (fits(template, text) && new LogMessageTerms(template).size() >= WORDS_MIN)
                 || (text.contains(VARIABLE)
                         && Stream.of(template, blanks(entry.example()))
                                 .anyMatch(own -> fits(text, own)
-                                        && new MessageTerms(text).size()
-                                                >= Math.max(WORDS_MIN, new MessageTerms(own).size() / 2.0)));
+                                        && new LogMessageTerms(text).size()
+                                                >= Math.max(WORDS_MIN, new LogMessageTerms(own).size() / 2.0)));
     }
 
     /** A template of one line must fit one line. Else its words could be anywhere in a stack trace. */

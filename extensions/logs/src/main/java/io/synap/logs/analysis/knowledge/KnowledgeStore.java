@@ -6,8 +6,8 @@ import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Arrays;
@@ -51,7 +51,7 @@ final class KnowledgeStore {
 
     KnowledgeStore(LogProjectStore store) {
         this.store = store;
-        table = new CompactedTable(store.client(), ProjectRooms.KNOWLEDGE);
+        table = new CompactedTable(store.client(), LogProjectRooms.KNOWLEDGE);
     }
 
     /** Those of a project, also the deleted ones. */
@@ -65,7 +65,7 @@ final class KnowledgeStore {
         return select(entrySummary ->
                         !entrySummary.isDeleted && (entrySummary.isPublic || entrySummary.project.equals(project)))
                 .stream()
-                .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, store.catalogue()::isPresent))
+                .filter(entrySummary -> exists.computeIfAbsent(entrySummary.project, store.metadata()::isPresent))
                 .toList();
     }
 
@@ -87,7 +87,7 @@ final class KnowledgeStore {
             entrySummary = published.get(publicId);
         }
         return Optional.ofNullable(entrySummary)
-                .filter(found -> store.catalogue().isPresent(found.project));
+                .filter(found -> store.metadata().isPresent(found.project));
     }
 
     /** The entry as it was when the summary was made, or with later votes. Empty if it was hidden or removed since. */
@@ -128,7 +128,7 @@ final class KnowledgeStore {
     <T> T change(String project, Supplier<T> calls) {
         synchronized (writing) {
             // Under the lock, so that the removal of a project leaves no entry behind.
-            var _ = store.catalogue().project(project);
+            var _ = store.metadata().project(project);
             return calls.get();
         }
     }

@@ -4,12 +4,12 @@ import io.synap.analysis.meaning.Encoder;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.classify.CachingPatternClassifier;
 import io.synap.logs.descriptor.KnowledgeDescriptors;
-import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.semantic.LexicalEmbeddingEncoder;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,7 +109,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     private Result find(String project, String patternId, String text, int limit, boolean onlyPublic) {
-        ProjectRooms rooms = store.rooms(project);
+        LogProjectRooms rooms = store.rooms(project);
         if (patternId.isEmpty() && text.isBlank()) {
             throw ExtensionRequest.invalid("a suggestion needs pattern_id or text");
         }
@@ -159,13 +159,13 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /** A pattern stands for all ids that lead to it, for the pattern that it was split from, and for its template. */
-    private KnowledgeMatcher probe(ProjectRooms rooms, String patternId, String text) {
-        Optional<SampledPattern> found =
+    private KnowledgeMatcher probe(LogProjectRooms rooms, String patternId, String text) {
+        Optional<PatternWithExample> found =
                 patternId.isEmpty() ? Optional.empty() : new StoredPatternReader(rooms).find(patternId);
         if (found.isEmpty()) {
             return new KnowledgeMatcher(Set.of(patternId), List.of(text), "", false);
         }
-        SampledPattern pattern = found.get();
+        PatternWithExample pattern = found.get();
         Set<String> ids = new HashSet<>(pattern.ids());
         Optional.ofNullable(pattern.summary().splitFrom()).ifPresent(ids::add);
         boolean isRoutine = text.isBlank()

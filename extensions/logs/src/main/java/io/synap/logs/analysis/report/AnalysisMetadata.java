@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param deletedMs when it was deleted softly; 0 if it was not
  */
 record AnalysisMetadata(
-        String id, String name, AnalysisScope scope, long inputEnd, long createdMs, State state, long deletedMs) {
+        String id, String name, LogAnalysisScope scope, long inputEnd, long createdMs, State state, long deletedMs) {
     static final String QUEUED = "queued";
     static final String RUNNING = "running";
     static final String COMPLETED = "completed";

@@ -1,10 +1,10 @@
 package io.synap.logs.analysis.report;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
-import io.synap.logs.analysis.classify.ErrorCategory;
-import io.synap.logs.analysis.classify.ErrorSeverity;
+import io.synap.logs.analysis.classify.LogErrorCategory;
+import io.synap.logs.analysis.classify.LogErrorSeverity;
 import io.synap.logs.analysis.classify.PatternClassification;
-import io.synap.logs.analysis.correlation.Correlation;
+import io.synap.logs.analysis.correlation.CorrelationFinding;
 import io.synap.logs.analysis.duration.BottleneckDetector;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ public record AnalysisReport(
         Quality quality,
         List<TopPattern> patterns,
         List<AnomalyFinding> anomalies,
-        List<Correlation> correlations,
+        List<CorrelationFinding> correlations,
         List<BottleneckDetector.Bottleneck> bottlenecks,
         List<Step> timeline) {
     /**
@@ -71,8 +71,8 @@ public record AnalysisReport(
             long firstMs,
             long lastMs,
             String example,
-            ErrorCategory category,
-            ErrorSeverity severity,
+            LogErrorCategory category,
+            LogErrorSeverity severity,
             double confidence,
             List<PatternClassification.Evidence> evidence) {}
 

@@ -35,7 +35,7 @@ public record CompletedAnalysis(
                     .orElseThrow(() -> new SynapException(
                             ErrorCode.ANALYSIS_NOT_FOUND, "the project has no completed analysis; start one"));
         }
-        AnalysisStore analysisStore = AnalysisStore.of(store, project);
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
         return of(analysisStore, analysisStore.get(AnalysisId.parse(id, project)));
     }
 
@@ -45,18 +45,18 @@ public record CompletedAnalysis(
      * @throws SynapException PROJECT_NOT_FOUND
      */
     public static Optional<CompletedAnalysis> latest(LogProjectStore store, String project) {
-        AnalysisStore analysisStore = AnalysisStore.of(store, project);
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
         return analysisStore.completed().findFirst().map(found -> of(analysisStore, found));
     }
 
     /** Reads its 2,000 most frequent patterns. */
     public AnalysisComparisonInput inventory(LogProjectStore store) {
-        AnalysisStore analysisStore = AnalysisStore.of(store, project);
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
         return analysisStore.inventory(analysisStore.get(AnalysisId.parse(id)).outcome());
     }
 
-    private static CompletedAnalysis of(AnalysisStore analysisStore, AnalysisMetadata analysis) {
-        AnalysisScope scope = analysis.scope();
+    private static CompletedAnalysis of(LogAnalysisStore analysisStore, AnalysisMetadata analysis) {
+        LogAnalysisScope scope = analysis.scope();
         return new CompletedAnalysis(
                 analysis.id(),
                 analysis.project(),

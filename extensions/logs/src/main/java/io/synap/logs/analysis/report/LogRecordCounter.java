@@ -1,7 +1,7 @@
 package io.synap.logs.analysis.report;
 
 import io.synap.extension.text.TextTruncation;
-import io.synap.logs.analysis.duration.TimeStepSums;
+import io.synap.logs.analysis.duration.TimeBucketSums;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -62,7 +62,7 @@ final class LogRecordCounter {
 
     private final Map<String, Counted> patterns = new HashMap<>();
     private final Map<LogEntryLevel, Long> levels = new EnumMap<>(LogEntryLevel.class);
-    private final TimeStepSums steps = new TimeStepSums();
+    private final TimeBucketSums steps = new TimeBucketSums();
     private long parsed;
     private long mined;
 

@@ -1,7 +1,7 @@
 package io.synap.logs.assistant.ai;
 
 import io.synap.extension.command.ExtensionHandler;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.logs.descriptor.AssistantDescriptors;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
@@ -68,13 +68,13 @@ public final class AiGateway {
     private @Nullable AiResponseCache cache;
 
     /** Starts nothing, and loads no library. */
-    public AiGateway(LogProjectStore store, OutboundTransport outboundTransport) {
+    public AiGateway(LogProjectStore store, HttpAndMailTransport outboundTransport) {
         this.store = store;
         this.choices = new AiProviderRegistry(store, outboundTransport);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        new AiCommands(this, choices).register(handlers);
+        new AiProviderCommands(this, choices).register(handlers);
     }
 
     /**
@@ -97,7 +97,7 @@ public final class AiGateway {
     public Answer generate(
             String project, String system, List<Message> messages, Options options, @Nullable ChunkSink pieces)
             throws IOException {
-        LogProjectDefinition found = store.catalogue().project(project);
+        LogProjectDefinition found = store.metadata().project(project);
         List<String> order = choices.of(found);
         if (order.isEmpty()) {
             throw choices.none(project);

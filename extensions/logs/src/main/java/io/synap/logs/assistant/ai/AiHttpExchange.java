@@ -3,7 +3,7 @@ package io.synap.logs.assistant.ai;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.synap.extension.http.AllowedHosts;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.settings.AiSettings;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One HTTP request to a provider and its response events, with size and time limits. The network fills a buffer, so a
  * slow reader does not use up the provider's time. Confined to the calling thread, except for the
- * {@link OutboundTransport.Receiver}.
+ * {@link HttpAndMailTransport.Receiver}.
  */
-final class AiHttpExchange implements OutboundTransport.Receiver {
+final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     static final int ANSWER_BYTES_MAX = 4 << 20;
     static final int EVENT_BYTES_MAX = 256 << 10;
 
@@ -64,7 +64,7 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
     final String key;
     private final AiSettings.Provider provider;
     private final AiSettings settings;
-    private final OutboundTransport outboundTransport;
+    private final HttpAndMailTransport outboundTransport;
     private final Clock clock;
     private final AiRequest question;
     private final long deadlineNanos;
@@ -91,7 +91,7 @@ final class AiHttpExchange implements OutboundTransport.Receiver {
     AiHttpExchange(
             AiSettings.Provider provider,
             AiSettings settings,
-            OutboundTransport outboundTransport,
+            HttpAndMailTransport outboundTransport,
             Clock clock,
             AiRequest question,
             long deadlineNanos) {

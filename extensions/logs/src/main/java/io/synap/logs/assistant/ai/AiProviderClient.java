@@ -1,6 +1,6 @@
 package io.synap.logs.assistant.ai;
 
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.settings.AiSettings;
 import io.synap.logs.store.AiCounters;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class AiProviderClient {
     private AiCircuitBreaker latest;
 
     private final AiSettings settings;
-    private final OutboundTransport outboundTransport;
+    private final HttpAndMailTransport outboundTransport;
     private final AiCounters all;
     private final AiCounters.Calls counters;
     private final Clock clock;
@@ -49,7 +49,7 @@ final class AiProviderClient {
     AiProviderClient(
             AiSettings.Provider declared,
             AiSettings settings,
-            OutboundTransport outboundTransport,
+            HttpAndMailTransport outboundTransport,
             AiCounters all,
             Clock clock) {
         this.declared = declared;

@@ -1,11 +1,11 @@
 package io.synap.logs.assistant.ai;
 
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.extension.http.OutboundTransport;
+import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.settings.AiSettings;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.Collection;
@@ -18,14 +18,14 @@ import java.util.Optional;
 final class AiProviderRegistry {
     record Chosen(List<String> providers) {}
 
-    private static final MetadataStore.Kind<Chosen> KIND = new MetadataStore.Kind<>("ai", Chosen.class);
+    private static final ProjectMetadataStore.Kind<Chosen> KIND = new ProjectMetadataStore.Kind<>("ai", Chosen.class);
 
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
     private final AiSettings settings;
     private final Map<String, AiProviderClient> providers = new LinkedHashMap<>();
 
-    AiProviderRegistry(LogProjectStore store, OutboundTransport outboundTransport) {
-        catalogue = store.catalogue();
+    AiProviderRegistry(LogProjectStore store, HttpAndMailTransport outboundTransport) {
+        metadata = store.metadata();
         settings = store.settings().ai();
         for (AiSettings.Provider each : settings.providers()) {
             providers.put(
@@ -40,7 +40,7 @@ final class AiProviderRegistry {
 
     /** In the order in which they are asked. */
     List<String> of(String project) {
-        return of(catalogue.project(project));
+        return of(metadata.project(project));
     }
 
     List<String> of(LogProjectDefinition project) {
@@ -49,11 +49,11 @@ final class AiProviderRegistry {
 
     /** @throws SynapException PROJECT_NOT_FOUND */
     Optional<List<String>> own(String project) {
-        return own(catalogue.project(project));
+        return own(metadata.project(project));
     }
 
     private Optional<List<String>> own(LogProjectDefinition project) {
-        return catalogue.find(KIND, project.id(), "").map(Chosen::providers);
+        return metadata.find(KIND, project.id(), "").map(Chosen::providers);
     }
 
     /** @param order empty to use the default of the server */
@@ -61,11 +61,11 @@ final class AiProviderRegistry {
         order.flatMap(given -> AiSettings.problem(given, settings.providers())).ifPresent(problem -> {
             throw ExtensionRequest.invalid(problem);
         });
-        catalogue.addToProject(
+        metadata.addToProject(
                 project,
                 () -> order.ifPresentOrElse(
-                        given -> catalogue.put(KIND, project, "", new Chosen(given)),
-                        () -> catalogue.remove(KIND, project, "")));
+                        given -> metadata.put(KIND, project, "", new Chosen(given)),
+                        () -> metadata.remove(KIND, project, "")));
     }
 
     /** @throws AiProviderFailure if the settings have changed since the project has chosen it */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** A caller's prompt, and the sink for the response. Confined to the calling thread. */
 final class AiRequest {
     /** The poll interval for caller cancellation. */
-    private static final long LOOK_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
 
     final String system;
     final List<AiGateway.Message> messages;
@@ -63,7 +63,7 @@ final class AiRequest {
                 return result.isDone();
             }
             try {
-                result.get(Math.min(left, LOOK_NANOS), TimeUnit.NANOSECONDS);
+                result.get(Math.min(left, POLL_NANOS), TimeUnit.NANOSECONDS);
             } catch (TimeoutException | ExecutionException _) {
                 // The next round sees it.
             }

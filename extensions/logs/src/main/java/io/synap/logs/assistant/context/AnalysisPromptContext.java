@@ -4,19 +4,19 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
-import io.synap.logs.analysis.classify.ErrorCategory;
+import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.mining.pattern.PatternSummary;
-import io.synap.logs.mining.pattern.SampledPattern;
+import io.synap.logs.mining.pattern.PatternWithExample;
 import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectCheckpoint;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.MiningCheckpoint;
 import io.synap.protocol.error.SynapException;
 import java.util.Comparator;
 import java.util.List;
@@ -38,28 +38,28 @@ public final class AnalysisPromptContext {
     /** Of a project without an analysis. */
     private static final int PATTERNS_MAX = 100;
 
-    private static final TieredProjection ANALYSIS = new TieredProjection(
+    private static final PromptFieldSelector ANALYSIS = new PromptFieldSelector(
             "project analysis=id from@report/summary/first_ms to@report/summary/last_ms records=report/summary/records"
                     + " errors=report/summary/errors partial=report/summary/partial",
             "name file room filters analysed@ended_ms pattern_count=report/summary/patterns"
                     + " anomaly_count=report/summary/anomalies correlation_count=report/summary/correlations"
                     + " levels=report/summary/levels classes=report/summary/classes",
             "quality=report/quality");
-    private static final TieredProjection PROBLEM = new TieredProjection(
+    private static final PromptFieldSelector PROBLEM = new PromptFieldSelector(
             "pattern_id severity category count template", "first@first_ms last@last_ms example", "level confidence");
-    private static final TieredProjection PATTERN =
-            new TieredProjection("pattern_id count template", "level", "first@first_ms last@last_ms example");
-    private static final TieredProjection FURTHER =
-            new TieredProjection("pattern_id=id count category template", "", "");
-    private static final TieredProjection ANOMALY = new TieredProjection(
+    private static final PromptFieldSelector PATTERN =
+            new PromptFieldSelector("pattern_id count template", "level", "first@first_ms last@last_ms example");
+    private static final PromptFieldSelector FURTHER =
+            new PromptFieldSelector("pattern_id=id count category template", "", "");
+    private static final PromptFieldSelector ANOMALY = new PromptFieldSelector(
             "kind from@from_ms pattern_id source template",
             "to@to_ms explanation",
             "score record_id related_pattern_ids");
-    private static final TieredProjection BOTTLENECK = new TieredProjection(
+    private static final PromptFieldSelector BOTTLENECK = new PromptFieldSelector(
             "template p95_ms trend=trend/direction",
             "pattern_id name count p50_ms max_ms",
             "total_ms p99_ms change_points");
-    private static final TieredProjection STEP = new TieredProjection("from@start_ms count errors", "", "");
+    private static final PromptFieldSelector STEP = new PromptFieldSelector("from@start_ms count errors", "", "");
 
     private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
                     AnalysisReport.TopPattern::severity)
@@ -67,7 +67,7 @@ public final class AnalysisPromptContext {
             .reversed();
 
     private final LogProjectStore store;
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final @Nullable CompletedAnalysis analysis;
 
     private AnalysisPromptContext(LogProjectStore store, String project, @Nullable CompletedAnalysis analysis) {
@@ -104,7 +104,9 @@ public final class AnalysisPromptContext {
      * @throws SynapException INVALID_ARGUMENT if the budget is below {@link TokenBudget#BUDGET_MIN}
      */
     public ObjectNode within(int budget, TextRedactor redaction) {
-        DetailTier tier = budget < 2 * DetailTier.MINIMAL.tokensMax() ? DetailTier.MINIMAL : DetailTier.STANDARD;
+        OutputDetailLevel tier = budget < 2 * OutputDetailLevel.MINIMAL.tokensMax()
+                ? OutputDetailLevel.MINIMAL
+                : OutputDetailLevel.STANDARD;
         ObjectNode json = TokenBudget.of(evidence(tier, redaction), tier, budget, "", null)
                 .json();
         ObjectNode data = json.withObjectProperty("data");
@@ -112,7 +114,7 @@ public final class AnalysisPromptContext {
     }
 
     /** All that the tier shows, as a result for {@link TokenBudget}. */
-    public ObjectNode evidence(DetailTier tier, TextRedactor redaction) {
+    public ObjectNode evidence(OutputDetailLevel tier, TextRedactor redaction) {
         if (analysis == null) {
             return present(tier, redaction);
         }
@@ -125,10 +127,10 @@ public final class AnalysisPromptContext {
         }
         json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redaction));
         json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redaction));
-        json.set("correlations", TieredProjection.CORRELATION.ofAll(report.correlations(), tier, redaction));
+        json.set("correlations", PromptFieldSelector.CORRELATION.ofAll(report.correlations(), tier, redaction));
         json.set("bottlenecks", BOTTLENECK.ofAll(report.bottlenecks(), tier, redaction));
         json.set("other_patterns", PATTERN.ofAll(others(report.patterns()), tier, redaction));
-        if (tier == DetailTier.FULL) {
+        if (tier == OutputDetailLevel.FULL) {
             Set<String> shown = report.patterns().stream()
                     .map(AnalysisReport.TopPattern::patternId)
                     .collect(Collectors.toSet());
@@ -146,14 +148,14 @@ public final class AnalysisPromptContext {
 
     private static List<AnalysisReport.TopPattern> problems(List<AnalysisReport.TopPattern> patterns) {
         return patterns.stream()
-                .filter(each -> each.category() != ErrorCategory.NONE)
+                .filter(each -> each.category() != LogErrorCategory.NONE)
                 .sorted(WORST_FIRST)
                 .toList();
     }
 
     private static List<AnalysisReport.TopPattern> others(List<AnalysisReport.TopPattern> patterns) {
         return patterns.stream()
-                .filter(each -> each.category() == ErrorCategory.NONE)
+                .filter(each -> each.category() == LogErrorCategory.NONE)
                 .toList();
     }
 
@@ -164,12 +166,12 @@ public final class AnalysisPromptContext {
 
     /** The patterns with the most severe levels, and among those the most frequent. */
     private List<AnalysisReport.TopPattern> presentPatterns() {
-        Comparator<SampledPattern> order = Comparator.comparing(
-                SampledPattern::summary,
+        Comparator<PatternWithExample> order = Comparator.comparing(
+                PatternWithExample::summary,
                 Comparator.comparingInt((PatternSummary each) -> PatternSummary.LEVELS.indexOf(each.severity()))
                         .thenComparingLong(PatternSummary::count)
                         .thenComparing(PatternSummary::id));
-        PriorityQueue<SampledPattern> kept = new PriorityQueue<>(order);
+        PriorityQueue<PatternWithExample> kept = new PriorityQueue<>(order);
         new StoredPatternReader(rooms)
                 .sampled()
                 .filter(each -> !each.summary().ignored())
@@ -186,9 +188,9 @@ public final class AnalysisPromptContext {
                 .toList();
     }
 
-    private ObjectNode present(DetailTier tier, TextRedactor redaction) {
+    private ObjectNode present(OutputDetailLevel tier, TextRedactor redaction) {
         List<AnalysisReport.TopPattern> patterns = presentPatterns();
-        ProjectCheckpoint last = rooms.checkpoint();
+        MiningCheckpoint last = rooms.checkpoint();
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", rooms.project())
                 .put("records", last.entries())
@@ -213,11 +215,11 @@ public final class AnalysisPromptContext {
                         .findFirst()
                         .orElseGet(() -> classified(stored.sampled(StoredPatternReader.checkId(id)), classifier)))
                 .toList();
-        return PROBLEM.ofAll(patterns, DetailTier.STANDARD, redaction);
+        return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redaction);
     }
 
     /** A pattern as it is at present, in the form that an analysis keeps. */
-    public static AnalysisReport.TopPattern classified(SampledPattern pattern, PatternClassifier classifier) {
+    public static AnalysisReport.TopPattern classified(PatternWithExample pattern, PatternClassifier classifier) {
         return classified(pattern.summary(), pattern.example().get(), classifier.classify(pattern));
     }
 

@@ -1,6 +1,6 @@
 package io.synap.logs.assistant.context;
 
-import static io.synap.extension.command.ExtensionFields.CURSOR;
+import static io.synap.extension.command.ExtensionCommandFields.CURSOR;
 import static io.synap.logs.descriptor.TicketDescriptors.TICKET_ANALYSIS;
 import static io.synap.logs.descriptor.TicketDescriptors.TIER;
 
@@ -9,7 +9,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.ConsoleLinks;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.TicketDescriptors;
@@ -31,7 +31,7 @@ public final class PromptContextCommands {
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        DetailTier tier = DetailTier.of(request.text(TIER, DetailTier.STANDARD.text()));
+        OutputDetailLevel tier = OutputDetailLevel.of(request.text(TIER, OutputDetailLevel.STANDARD.text()));
         String cursor = request.has(CURSOR) ? request.text(CURSOR) : null;
         // A cursor keeps to its analysis when a later one is completed.
         String ofCursor = cursor == null ? "" : cursor.substring(0, Math.max(0, cursor.indexOf(TokenBudget.SEPARATOR)));

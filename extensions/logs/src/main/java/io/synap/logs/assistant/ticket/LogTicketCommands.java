@@ -17,12 +17,12 @@ import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.ConsoleLinks;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.extension.tokenbudget.DetailTier;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
 import io.synap.logs.assistant.context.AnalysisPromptContext;
 import io.synap.logs.descriptor.TicketDescriptors;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -54,7 +54,7 @@ public final class LogTicketCommands {
         // The answer has evidence from the logs.
         request.caller().require(Permission.READ, request.project());
         Ticket ticket = requested(request);
-        ProjectRooms rooms = store.rooms(request.project());
+        LogProjectRooms rooms = store.rooms(request.project());
         // Before the evidence is read, so that a repetition also succeeds if the analysis has been deleted.
         Optional<ObjectNode> earlier = earlier(request, ticket);
         if (earlier.isEmpty()) {
@@ -119,16 +119,17 @@ public final class LogTicketCommands {
         ObjectNode linked =
                 SnakeCaseJson.object().set("linked_patterns", context.patterns(ticket.patterns(), redaction));
         // The budget has capacity for all patterns; the tier cuts their texts.
-        ObjectNode evidence = TokenBudget.of(linked, DetailTier.STANDARD, DetailTier.FULL.tokensMax(), "", null)
+        ObjectNode evidence = TokenBudget.of(
+                        linked, OutputDetailLevel.STANDARD, OutputDetailLevel.FULL.tokensMax(), "", null)
                 .json()
                 .withObjectProperty("data");
         return ticket.analysis().isEmpty()
                 ? evidence
-                : evidence.setAll(context.within(DetailTier.STANDARD.tokensMax(), redaction));
+                : evidence.setAll(context.within(OutputDetailLevel.STANDARD.tokensMax(), redaction));
     }
 
-    private void freeCapacity(ProjectRooms rooms) {
-        store.catalogue().addToProject(rooms.project(), rooms.tickets()::create);
+    private void freeCapacity(LogProjectRooms rooms) {
+        store.metadata().addToProject(rooms.project(), rooms.tickets()::create);
         if (rooms.tickets().info().length() >= TICKETS_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,

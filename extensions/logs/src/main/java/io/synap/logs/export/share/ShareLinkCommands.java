@@ -12,7 +12,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.descriptor.ShareLinkDescriptors;
@@ -35,16 +35,16 @@ public final class ShareLinkCommands {
     private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
 
     private final LogProjectStore store;
-    private final LinkSettings settings;
+    private final PublicLinkSettings settings;
     private final ShareLinkStore links;
-    private final ShareLinkRequest.Site site;
+    private final ShareLinkViewHandler.Dependencies site;
 
     public ShareLinkCommands(LogProjectStore store, ReportExporter exports, SharePasswordHasher passwords) {
         this.store = store;
         this.settings = store.settings().links();
         this.links = new ShareLinkStore(store);
-        this.site =
-                new ShareLinkRequest.Site(store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
+        this.site = new ShareLinkViewHandler.Dependencies(
+                store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -175,7 +175,7 @@ public final class ShareLinkCommands {
 
     private ExtensionReply open(ExtensionRequest request) throws IOException {
         requireSharing("ask the person who sent the link for the report as a file");
-        return new ShareLinkRequest(site, request).answer();
+        return new ShareLinkViewHandler(site, request).answer();
     }
 
     private void requireSharing(String advice) {

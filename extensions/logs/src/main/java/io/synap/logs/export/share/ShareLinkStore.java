@@ -2,7 +2,7 @@ package io.synap.logs.export.share;
 
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
@@ -27,14 +27,15 @@ final class ShareLinkStore {
     private static final int REMOVALS_MAX = 16;
 
     /** A token does not name its project, so that part of the keys is empty. */
-    private static final MetadataStore.Kind<ShareLink> KIND = new MetadataStore.Kind<>("share", ShareLink.class);
+    private static final ProjectMetadataStore.Kind<ShareLink> KIND =
+            new ProjectMetadataStore.Kind<>("share", ShareLink.class);
 
     private final LogProjectStore store;
-    private final MetadataStore stored;
+    private final ProjectMetadataStore stored;
 
     ShareLinkStore(LogProjectStore store) {
         this.store = store;
-        this.stored = new MetadataStore(store.client(), ReservedNames.PREFIX + "shares");
+        this.stored = new ProjectMetadataStore(store.client(), ReservedNames.PREFIX + "shares");
     }
 
     Optional<ShareLink> find(String id) {
@@ -62,7 +63,7 @@ final class ShareLinkStore {
      */
     synchronized void add(ShareLink link) {
         // Under the lock, so that the removal of the project leaves no link behind.
-        var _ = store.catalogue().project(link.project());
+        var _ = store.metadata().project(link.project());
         stored.list(KIND).stream()
                 .filter(old -> !isKept(old))
                 .limit(REMOVALS_MAX)
@@ -84,7 +85,7 @@ final class ShareLinkStore {
         }
     }
 
-    /** Empty if the link is gone. See {@link MetadataStore#replace}. */
+    /** Empty if the link is gone. See {@link ProjectMetadataStore#replace}. */
     Optional<ShareLink> change(String id, UnaryOperator<ShareLink> change) {
         return stored.replace(KIND, "", id, change);
     }

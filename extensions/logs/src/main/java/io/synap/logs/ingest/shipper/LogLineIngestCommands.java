@@ -1,6 +1,6 @@
 package io.synap.logs.ingest.shipper;
 
-import static io.synap.logs.descriptor.LogFields.SOURCE;
+import static io.synap.logs.descriptor.LogCommandFields.SOURCE;
 import static io.synap.logs.descriptor.LogIngestDescriptors.LINES;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -28,7 +28,7 @@ public final class LogLineIngestCommands {
     private static final String RETRY_SECONDS = "1";
 
     /** The worker commits about twice a second. A longer wait would keep the threads from other projects. */
-    private static final Duration ROOM_WAIT = Duration.ofSeconds(1);
+    private static final Duration CAPACITY_WAIT = Duration.ofSeconds(1);
 
     /** Half of the threads. The others refuse at once, so that bodies do not pile up on the heap behind a full backlog. */
     private static final int WAITERS_MAX = 8;
@@ -125,7 +125,7 @@ public final class LogLineIngestCommands {
         LogIngester ingester = new LogIngester(store, project, source, protocol);
         boolean waits = waiters.tryAcquire();
         try {
-            ingester.requireCapacity(waits ? ROOM_WAIT : Duration.ZERO);
+            ingester.requireCapacity(waits ? CAPACITY_WAIT : Duration.ZERO);
         } finally {
             waiters.release(waits ? 1 : 0);
         }

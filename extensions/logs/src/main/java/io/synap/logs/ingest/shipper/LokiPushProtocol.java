@@ -5,7 +5,7 @@ import static io.synap.logs.ingest.shipper.IngestTextDecoder.malformed;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.StreamLabels;
+import io.synap.logs.store.LokiStreamLabels;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -22,15 +22,15 @@ final class LokiPushProtocol implements IngestProtocol {
     /** The lines with one set of labels. */
     private record Stream(String id, LogAttributeCollector labels) {
         Stream(LogAttributeCollector labels) {
-            this(StreamLabels.stream(labels.fingerprint(), labels.map(), labels.map()), labels);
+            this(LokiStreamLabels.stream(labels.fingerprint(), labels.map(), labels.map()), labels);
         }
 
         RawLogLine line(String text, long timeNanos, LogAttributeCollector metadata) {
-            metadata.put(StreamLabels.SENT_LEVEL, metadata.get("level"));
+            metadata.put(LokiStreamLabels.SENT_LEVEL, metadata.get("level"));
             boolean hidesLabel =
                     !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
             Map<String, String> all = metadata.over(labels);
-            String stream = hidesLabel ? StreamLabels.stream(labels.fingerprint(), labels.map(), all) : id;
+            String stream = hidesLabel ? LokiStreamLabels.stream(labels.fingerprint(), labels.map(), all) : id;
             return IngestTextDecoder.line(text, stream, timeNanos, all, false);
         }
     }

@@ -6,7 +6,7 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.StreamLabels;
+import io.synap.logs.store.LokiStreamLabels;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayOutputStream;
@@ -167,7 +167,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         labels.keySet().retainAll(LABELS);
         return IngestTextDecoder.line(
                 body.isEmpty() ? all.get("event.name") : body,
-                StreamLabels.stream(all.fingerprint(STREAM), labels, all.map()),
+                LokiStreamLabels.stream(all.fingerprint(STREAM), labels, all.map()),
                 timeNanos == 0 ? observedNanos : timeNanos,
                 all.map(),
                 whole);

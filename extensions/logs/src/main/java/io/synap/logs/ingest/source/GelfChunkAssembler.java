@@ -45,7 +45,7 @@ final class GelfChunkAssembler {
     private int bytes;
 
     /** @param problems is told of each message that is lost */
-    GelfChunkAssembler(SourceHeapBudget memory, Consumer<IngestProblem> problems) {
+    GelfChunkAssembler(LogSourceHeapBudget memory, Consumer<IngestProblem> problems) {
         this.shared = memory.unfinished;
         this.problems = problems;
     }

@@ -101,9 +101,9 @@ final class LogFileFinder {
     private final Path path;
     private final @Nullable PathMatcher pattern;
     private final LogSourceAllowlist allowed;
-    private final LogSourceNetwork network;
+    private final LogSourceTransport network;
 
-    LogFileFinder(Path path, LogSourceAllowlist allowed, LogSourceNetwork network) {
+    LogFileFinder(Path path, LogSourceAllowlist allowed, LogSourceTransport network) {
         this.path = path;
         this.pattern = patternOf(path);
         this.allowed = allowed;

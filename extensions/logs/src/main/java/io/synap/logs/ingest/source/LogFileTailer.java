@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Tails a source's files across rotations. Each commit has the positions in all of them, and after any failure it
  * resumes at the stored positions. Confined to one thread at a time.
  */
-final class LogFileTailer implements LogSourceInput {
+final class LogFileTailer implements LogSourceReader {
     /** A program writes to its rotated file until it opens the next one. */
     static final long LINGER_MILLIS = 10_000;
 
@@ -102,7 +102,7 @@ final class LogFileTailer implements LogSourceInput {
             LogFileFinder folder,
             boolean fromEnd,
             LogSourceSink to,
-            SourceHeapBudget memory,
+            LogSourceHeapBudget memory,
             Clock clock,
             LongSupplier sources)
             throws IOException {

@@ -1,9 +1,9 @@
 package io.synap.logs.ingest.source;
 
-import static io.synap.logs.descriptor.LogFields.DELETED;
-import static io.synap.logs.descriptor.LogFields.HARD;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogCommandFields.DELETED;
+import static io.synap.logs.descriptor.LogCommandFields.HARD;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
@@ -62,10 +62,10 @@ public final class LogSourceCommands {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        var _ = store.catalogue().project(request.project());
+        var _ = store.metadata().project(request.project());
         String name = request.text(NAME, "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
-        LogSourceDefinition source = SourceDefinitionParser.of(request, id, store.nowMillis());
+        LogSourceDefinition source = LogSourceDefinitionParser.of(request, id, store.nowMillis());
         sources.create(source);
         return show(source);
     }
@@ -75,7 +75,7 @@ public final class LogSourceCommands {
         Map<String, LogSourceProgress> counts = store.rooms(request.project()).sources();
         return FIELDS.answer(
                 request,
-                store.catalogue().list(LogSourceDefinition.KIND, request.project()).stream()
+                store.metadata().list(LogSourceDefinition.KIND, request.project()).stream()
                         .filter(source -> (source.deletedMillis() != 0) == deleted)
                         .map(source -> row(source, counts)),
                 LogSourceCommands::json);

@@ -23,7 +23,7 @@ final class LogSourceRunner {
 
     interface Opener {
         /** @param isStopped lets a long step end early */
-        LogSourceInput open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException;
+        LogSourceReader open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException;
     }
 
     private final LogSourceDefinition source;
@@ -34,7 +34,7 @@ final class LogSourceRunner {
     private volatile LogSourceStatus status = LogSourceStatus.STOPPED;
 
     // Confined to the thread, once that is started.
-    private @Nullable LogSourceInput input;
+    private @Nullable LogSourceReader input;
     private int retries;
     private long retryNanos;
 
@@ -45,7 +45,7 @@ final class LogSourceRunner {
     }
 
     /** The thread does it if the caller has not. */
-    LogSourceInput open() throws IOException {
+    LogSourceReader open() throws IOException {
         if (input == null) {
             input = opener.open(source, this::isStopped);
         }
@@ -93,7 +93,7 @@ final class LogSourceRunner {
 
     private long step() {
         try {
-            LogSourceInput opened = open();
+            LogSourceReader opened = open();
             long pauseMillis = opened.step();
             show(opened.status());
             retries = System.nanoTime() - retryNanos > HEALTHY_NANOS ? 0 : retries;

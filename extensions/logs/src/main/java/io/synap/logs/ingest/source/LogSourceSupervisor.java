@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.WorkerControlEvent;
+import io.synap.logs.store.MiningControlMessage;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -29,25 +29,25 @@ public final class LogSourceSupervisor {
     private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
-    private final LogSourceNetwork network;
+    private final ProjectMetadataStore metadata;
+    private final LogSourceTransport network;
     private final LogSourceAllowlist allowed;
-    private final SourceHeapBudget memory = new SourceHeapBudget();
+    private final LogSourceHeapBudget memory = new LogSourceHeapBudget();
     /** By project and id. Changed under the lock. A stopped run stays here until it has ended. */
     private final NavigableMap<String, LogSourceRunner> runs = new ConcurrentSkipListMap<>();
 
     private boolean started;
 
-    public LogSourceSupervisor(LogProjectStore store, LogSourceNetwork network) {
+    public LogSourceSupervisor(LogProjectStore store, LogSourceTransport network) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         this.network = network;
         this.allowed = new LogSourceAllowlist(store.settings());
     }
 
     /** Starts the stored sources. */
     public synchronized void start() {
-        List<LogSourceDefinition> all = catalogue.list(LogSourceDefinition.KIND);
+        List<LogSourceDefinition> all = metadata.list(LogSourceDefinition.KIND);
         started = true;
         all.stream().filter(this::shouldRun).forEach(this::keepRunning);
     }
@@ -61,12 +61,12 @@ public final class LogSourceSupervisor {
     /**
      * Starts and stops the sources of a project as the metadata store says, after the project was deleted or restored.
      * It waits for sources that use the metadata store, so it must not be called within
-     * {@code MetadataStore.exclusively}.
+     * {@code ProjectMetadataStore.exclusively}.
      */
     public synchronized void reconcile(String project) {
         Set<String> unwanted = new HashSet<>(
                 runs.subMap(project + "/", project + "/" + Character.MAX_VALUE).keySet());
-        for (LogSourceDefinition each : catalogue.list(LogSourceDefinition.KIND, project)) {
+        for (LogSourceDefinition each : metadata.list(LogSourceDefinition.KIND, project)) {
             if (shouldRun(each)) {
                 unwanted.remove(key(each));
                 keepRunning(each);
@@ -77,8 +77,7 @@ public final class LogSourceSupervisor {
 
     /** It replaces a source that is deleted softly. */
     synchronized void create(LogSourceDefinition source) {
-        if (catalogue
-                .find(LogSourceDefinition.KIND, source.project(), source.id())
+        if (metadata.find(LogSourceDefinition.KIND, source.project(), source.id())
                 .filter(found -> found.deletedMillis() == 0)
                 .isPresent()) {
             throw new SynapException(ErrorCode.SOURCE_EXISTS, "the project has a source '" + source.id() + "' already");
@@ -107,8 +106,8 @@ public final class LogSourceSupervisor {
         LogSourceDefinition deleted =
                 disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
-            var _ = store.rooms(project).control(WorkerControlEvent.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
-            catalogue.remove(LogSourceDefinition.KIND, project, id);
+            var _ = store.rooms(project).control(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
+            metadata.remove(LogSourceDefinition.KIND, project, id);
         }
         return deleted;
     }
@@ -119,7 +118,7 @@ public final class LogSourceSupervisor {
      * @throws SynapException PROJECT_NOT_FOUND, SOURCE_NOT_FOUND
      */
     LogSourceDefinition find(String project, String id) {
-        return catalogue.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
+        return metadata.get(LogSourceDefinition.KIND, project, id, ErrorCode.SOURCE_NOT_FOUND);
     }
 
     static SynapException notFound(String id) {
@@ -162,7 +161,7 @@ public final class LogSourceSupervisor {
     }
 
     private void openAndStart(LogSourceDefinition source, LogSourceRunner run) throws IOException {
-        LogSourceInput input = run.open();
+        LogSourceReader input = run.open();
         try {
             put(source);
         } catch (RuntimeException failed) {
@@ -183,13 +182,13 @@ public final class LogSourceSupervisor {
     }
 
     private void put(LogSourceDefinition source) {
-        catalogue.addToProject(
-                source.project(), () -> catalogue.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
+        metadata.addToProject(
+                source.project(), () -> metadata.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
     }
 
     private void checkCount(LogSourceDefinition source) {
         int max = LogSourceType.named(source.type()).orElseThrow().startedMax;
-        long others = catalogue.list(LogSourceDefinition.KIND).stream()
+        long others = metadata.list(LogSourceDefinition.KIND).stream()
                 .filter(each -> each.enabled() && each.type().equals(source.type()) && !each.equals(source))
                 .count();
         if (others >= max) {
@@ -203,7 +202,7 @@ public final class LogSourceSupervisor {
         return started
                 && source.enabled()
                 && !source.type().equals(LogSourceDefinition.PUSH)
-                && catalogue.isPresent(source.project());
+                && metadata.isPresent(source.project());
     }
 
     private void keepRunning(LogSourceDefinition source) {
@@ -233,7 +232,7 @@ public final class LogSourceSupervisor {
         }
     }
 
-    private LogSourceInput open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
+    private LogSourceReader open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
         allowed.check(source);
         LogSourceSink to = LogSourceSink.of(store, source);
         return switch (LogSourceType.named(source.type())
@@ -244,7 +243,7 @@ public final class LogSourceSupervisor {
                         store.settings().listenHost(),
                         network,
                         memory,
-                        new PendingLineBuffer(to, memory, store.counters()));
+                        new UncommittedLineBuffer(to, memory, store.counters()));
             case FILE ->
                 new LogFileTailer(
                         new LogFileFinder(Path.of(source.path()), allowed, network),
@@ -258,8 +257,8 @@ public final class LogSourceSupervisor {
                         allowed.command(source.command()),
                         source.intervalMillis(),
                         memory,
-                        new PendingLineBuffer(to, memory, store.counters()));
-            case HTTP -> new UrlPoller(source, allowed, network, to, memory, isStopped);
+                        new UncommittedLineBuffer(to, memory, store.counters()));
+            case HTTP -> new LogUrlPoller(source, allowed, network, to, memory, isStopped);
             case PUSH -> throw new IllegalStateException("a push source does not run");
         };
     }

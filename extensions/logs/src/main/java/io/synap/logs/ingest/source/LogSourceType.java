@@ -1,13 +1,13 @@
 package io.synap.logs.ingest.source;
 
 import io.synap.extension.text.LowerCaseEnum;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The types of sources, with their arguments and how many of them can be started. */
 enum LogSourceType implements LowerCaseEnum {
-    PUSH(MetadataStore.ITEMS_MAX),
+    PUSH(ProjectMetadataStore.ITEMS_MAX),
     SYSLOG(32, "port", "protocol"),
     GELF(32, "port", "protocol"),
     FILE(5_000, "path", "from"),

@@ -56,14 +56,14 @@ final class MessageFramer {
     private int length;
     private boolean cut;
 
-    private MessageFramer(InputStream in, Framing framing, SourceHeapBudget memory) {
+    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget memory) {
         this.in = in;
         this.framing = framing;
         this.shared = memory.unfinished;
     }
 
     /** Reads the stream to its end. A message that is unfinished then counts too. */
-    static void read(InputStream in, Framing framing, SourceHeapBudget memory, Receiver receiver) {
+    static void read(InputStream in, Framing framing, LogSourceHeapBudget memory, Receiver receiver) {
         MessageFramer frames = new MessageFramer(in, framing, memory);
         while (frames.peek() >= 0) {
             try {

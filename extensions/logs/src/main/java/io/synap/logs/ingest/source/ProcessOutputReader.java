@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs a configured command repeatedly, and reads its output. Confined to one thread at a time. */
-final class ProcessOutputReader implements LogSourceInput {
+final class ProcessOutputReader implements LogSourceReader {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessOutputReader.class);
     private static final long END_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(1_500);
     /** The other variables of the server can be secrets. */
@@ -47,13 +47,13 @@ final class ProcessOutputReader implements LogSourceInput {
 
     private final String command;
     private final long intervalMillis;
-    private final SourceHeapBudget memory;
-    private final PendingLineBuffer outbox;
+    private final LogSourceHeapBudget memory;
+    private final UncommittedLineBuffer outbox;
     private @Nullable Process process;
     private List<Thread> readers = List.of();
 
     /** @param intervalMillis between the end of a run and the next one; 0 if the command should not end */
-    ProcessOutputReader(String command, long intervalMillis, SourceHeapBudget memory, PendingLineBuffer outbox) {
+    ProcessOutputReader(String command, long intervalMillis, LogSourceHeapBudget memory, UncommittedLineBuffer outbox) {
         this.command = command;
         this.intervalMillis = intervalMillis;
         this.memory = memory;

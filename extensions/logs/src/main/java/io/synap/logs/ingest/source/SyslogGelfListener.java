@@ -20,27 +20,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Receives syslog or GELF on a port. Its receivers run on the threads of the {@link LogSourceNetwork}. */
-final class SyslogGelfListener implements LogSourceInput {
+/** Receives syslog or GELF on a port. Its receivers run on the threads of the {@link LogSourceTransport}. */
+final class SyslogGelfListener implements LogSourceReader {
     /** The rsyslog escapes for tab, line feed and carriage return. "ticket #0123" is none of them. */
     private static final Pattern ESCAPED = Pattern.compile("(?<! )#(01[125])|#(01[125])(?!\\d)");
 
-    private final SourceHeapBudget memory;
-    private final PendingLineBuffer outbox;
+    private final LogSourceHeapBudget memory;
+    private final UncommittedLineBuffer outbox;
     private final boolean isGelf;
     private final GelfChunkAssembler datagrams;
 
     // Confined to one thread at a time.
-    private LogSourceNetwork.@Nullable Port tcp;
-    private LogSourceNetwork.@Nullable Port udp;
+    private LogSourceTransport.@Nullable Port tcp;
+    private LogSourceTransport.@Nullable Port udp;
     private long lostDatagrams;
 
     SyslogGelfListener(
             LogSourceDefinition source,
             String host,
-            LogSourceNetwork network,
-            SourceHeapBudget memory,
-            PendingLineBuffer outbox)
+            LogSourceTransport network,
+            LogSourceHeapBudget memory,
+            UncommittedLineBuffer outbox)
             throws IOException {
         this.memory = memory;
         this.outbox = outbox;
@@ -123,7 +123,7 @@ final class SyslogGelfListener implements LogSourceInput {
     @Override
     public void close() {
         outbox.close(() -> {
-            Stream.of(tcp, udp).filter(Objects::nonNull).forEach(LogSourceNetwork.Port::close);
+            Stream.of(tcp, udp).filter(Objects::nonNull).forEach(LogSourceTransport.Port::close);
             datagrams.expire(System.nanoTime() + GelfChunkAssembler.COMPLETE_NANOS);
         });
     }

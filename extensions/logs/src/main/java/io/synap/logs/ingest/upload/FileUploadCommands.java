@@ -1,10 +1,10 @@
 package io.synap.logs.ingest.upload;
 
 import static io.synap.logs.descriptor.FileUploadDescriptors.WAIT;
-import static io.synap.logs.descriptor.LogFields.DELETED;
-import static io.synap.logs.descriptor.LogFields.HARD;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.logs.descriptor.LogCommandFields.DELETED;
+import static io.synap.logs.descriptor.LogCommandFields.HARD;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -15,11 +15,11 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.StorageErrorMapper;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.FileUploadDescriptors;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
-import io.synap.logs.store.WorkerControlEvent;
+import io.synap.logs.store.MiningControlMessage;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class FileUploadCommands {
     private static final int ACCEPTED = 202;
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
+    private final ProjectMetadataStore metadata;
     private final MalwareScanner scanner;
     private final BooleanSupplier isPrimary;
     /** By the id of the file. It changes together with the metadata store. */
@@ -68,7 +68,7 @@ public final class FileUploadCommands {
     /** @param isPrimary whether all uploads that run are those of this server */
     public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         this.scanner = new MalwareScanner(
                 store.settings().scanCommand(), store.settings().scanIcap(), SCAN_TIME_MAX);
         this.isPrimary = isPrimary;
@@ -89,7 +89,7 @@ public final class FileUploadCommands {
     }
 
     private ExtensionReply upload(ExtensionRequest request) throws IOException {
-        ProjectRooms rooms = store.rooms(request.project());
+        LogProjectRooms rooms = store.rooms(request.project());
         boolean waits = request.flag(WAIT);
         boolean isForm = request.header("content-type").toLowerCase(Locale.ROOT).startsWith("multipart/");
         long bytesMax = store.settings().uploadBytesMax() + (isForm ? FORM_BYTES_MAX : 0);
@@ -101,7 +101,7 @@ public final class FileUploadCommands {
         try {
             List<UploadedFileMetadata> files = receiveAll(request, isForm, bytesMax, uploads);
             boolean isLate = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
-            List<UploadedFileView> shown = shown(rooms, () -> files);
+            List<UploadedFileStatus> shown = shown(rooms, () -> files);
             ObjectNode json = shown.getFirst().json();
             shown.stream()
                     .skip(1)
@@ -201,14 +201,14 @@ public final class FileUploadCommands {
     private LogFileUpload begin(String project, String name, InputStream content) {
         String id = "file-" + HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits());
         UploadedFileMetadata file = new UploadedFileMetadata(project, id, name, 0, 0, -1, "", store.nowMillis(), 0, 0);
-        return catalogue.exclusively(() -> {
+        return metadata.exclusively(() -> {
             LogFileUpload upload = new LogFileUpload(store, file, content);
-            if (catalogue.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
+            if (metadata.list(UploadedFileMetadata.KIND, project).size() >= FILES_MAX) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED,
                         "a project has at most " + FILES_MAX + " files; delete some with hard=true");
             }
-            catalogue.put(UploadedFileMetadata.KIND, project, id, file);
+            metadata.put(UploadedFileMetadata.KIND, project, id, file);
             running.put(id, upload);
             return upload;
         });
@@ -236,16 +236,16 @@ public final class FileUploadCommands {
 
     private UploadedFileMetadata end(LogFileUpload upload, String error, boolean keeps) {
         UploadedFileMetadata started = upload.file();
-        return catalogue.exclusively(() -> {
+        return metadata.exclusively(() -> {
             running.remove(started.id());
             Optional<UploadedFileMetadata> stored =
-                    catalogue.find(UploadedFileMetadata.KIND, started.project(), started.id());
+                    metadata.find(UploadedFileMetadata.KIND, started.project(), started.id());
             UploadedFileMetadata ended = stored.orElse(started)
                     .ended(upload.bytes(), upload.lines(), upload.lastOffset(), error, store.nowMillis());
             if (!keeps) {
-                catalogue.remove(UploadedFileMetadata.KIND, started.project(), started.id());
+                metadata.remove(UploadedFileMetadata.KIND, started.project(), started.id());
             } else if (stored.isPresent()) {
-                catalogue.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
+                metadata.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
             }
             return ended;
         });
@@ -271,14 +271,12 @@ public final class FileUploadCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        return UploadedFileView.FIELDS.answer(
+        return UploadedFileStatus.FIELDS.answer(
                 request,
-                shown(
-                                store.rooms(request.project()),
-                                () -> catalogue.list(UploadedFileMetadata.KIND, request.project()))
+                shown(store.rooms(request.project()), () -> metadata.list(UploadedFileMetadata.KIND, request.project()))
                         .stream()
                         .filter(each -> (each.file().deletedMillis() != 0) == deleted),
-                UploadedFileView::json);
+                UploadedFileStatus::json);
     }
 
     private ExtensionReply get(ExtensionRequest request) {
@@ -287,17 +285,17 @@ public final class FileUploadCommands {
                 .json());
     }
 
-    private List<UploadedFileView> shown(ProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
+    private List<UploadedFileStatus> shown(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
         Map<String, LogFileUpload> uploads = new HashMap<>();
         // Atomic, or an upload that ends meanwhile would seem to have broken off.
-        List<UploadedFileMetadata> files = catalogue.exclusively(() -> {
+        List<UploadedFileMetadata> files = metadata.exclusively(() -> {
             uploads.putAll(running);
             return stored.get();
         });
         long committed = rooms.checkpoint().inputOffset();
         Map<String, LogSourceProgress> states = files.isEmpty() ? Map.of() : rooms.sources();
         return files.stream()
-                .map(file -> UploadedFileView.of(
+                .map(file -> UploadedFileStatus.of(
                         file,
                         uploads.get(file.id()),
                         isPrimary.getAsBoolean(),
@@ -308,27 +306,26 @@ public final class FileUploadCommands {
 
     private UploadedFileMetadata file(ExtensionRequest request, boolean alsoDeleted) {
         String id = LogProjectStore.checkId("file", request.text(ID));
-        return catalogue
-                .find(UploadedFileMetadata.KIND, request.project(), id)
+        return metadata.find(UploadedFileMetadata.KIND, request.project(), id)
                 .filter(file -> alsoDeleted || file.deletedMillis() == 0)
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + id + "'"));
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
-        ProjectRooms rooms = store.rooms(request.project());
-        String id = catalogue.exclusively(() -> {
+        LogProjectRooms rooms = store.rooms(request.project());
+        String id = metadata.exclusively(() -> {
             UploadedFileMetadata file = file(request, hard);
             if (file.deletedMillis() == 0) {
-                catalogue.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.deleted(store.nowMillis()));
+                metadata.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.deleted(store.nowMillis()));
             }
             return file.id();
         });
         Optional.ofNullable(running.get(id)).ifPresent(LogFileUpload::cancel);
         // The item hides the records until the worker has removed them.
-        boolean removed = hard && rooms.control(WorkerControlEvent.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        boolean removed = hard && rooms.control(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
         if (removed) {
-            catalogue.remove(UploadedFileMetadata.KIND, request.project(), id);
+            metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }
         return ExtensionReply.of(
                 hard && !removed ? ACCEPTED : 0,

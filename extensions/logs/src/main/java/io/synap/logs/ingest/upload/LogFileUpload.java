@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** Puts the lines of one file into the input of its project while they arrive. One thread runs it; others watch or cancel it. */
 final class LogFileUpload {
     /** The timeout for waiting on a full backlog. */
-    private static final Duration ROOM_WAIT = Duration.ofSeconds(60);
+    private static final Duration CAPACITY_WAIT = Duration.ofSeconds(60);
     /** The same before its first line, when the client can still repeat it. */
     private static final Duration FIRST_ROOM_WAIT = Duration.ofSeconds(1);
 
@@ -100,7 +100,7 @@ final class LogFileUpload {
             if (StorageCalls.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
                 return;
             }
-            ingester.requireCapacity(ROOM_WAIT);
+            ingester.requireCapacity(CAPACITY_WAIT);
         }
         append.run();
     }
@@ -116,7 +116,7 @@ final class LogFileUpload {
             addedLines++;
             if (ingester.pendingBatches() > batches
                     && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
-                ingester.requireCapacity(ROOM_WAIT);
+                ingester.requireCapacity(CAPACITY_WAIT);
                 whenAdmitted(this::flush);
                 flushedNanos = System.nanoTime();
             }

@@ -1,6 +1,6 @@
 package io.synap.logs.ingest.upload;
 
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -25,12 +25,12 @@ public record UploadedFileMetadata(
         long createdMillis,
         long endedMillis,
         long deletedMillis) {
-    public static final MetadataStore.Kind<UploadedFileMetadata> KIND =
-            new MetadataStore.Kind<>("file", UploadedFileMetadata.class);
+    public static final ProjectMetadataStore.Kind<UploadedFileMetadata> KIND =
+            new ProjectMetadataStore.Kind<>("file", UploadedFileMetadata.class);
 
     /** The files of a project that are deleted softly, and whose records are therefore hidden. */
-    public static Set<String> deletedIds(MetadataStore catalogue, String project) {
-        return catalogue.list(KIND, project).stream()
+    public static Set<String> deletedIds(ProjectMetadataStore metadata, String project) {
+        return metadata.list(KIND, project).stream()
                 .filter(file -> file.deletedMillis() != 0)
                 .map(UploadedFileMetadata::id)
                 .collect(Collectors.toSet());

@@ -11,7 +11,7 @@ public final class LogPattern {
      * The miner's persistent state of a pattern.
      *
      * @param forms the hashes of the first messages that led to it
-     * @param contexts what it has taught {@link VariableContextHints}
+     * @param contexts what it has taught {@link PatternVariableHints}
      */
     @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
     record Stored(long number, int[] tokens, long[] forms, long[] contexts) {}
@@ -28,18 +28,18 @@ public final class LogPattern {
     private final long number;
     private final int[] tokens;
     private String pieces;
-    private long[] forms = HashArrays.NONE;
-    private long[] contexts = HashArrays.NONE;
+    private long[] forms = SmallHashSets.NONE;
+    private long[] contexts = SmallHashSets.NONE;
     private @Nullable LogPattern successor;
     private long lastUse;
     private boolean pinned;
-    /** The size of {@link VariableContextHints} when the miner last looked for merges with it. */
+    /** The size of {@link PatternVariableHints} when the miner last looked for merges with it. */
     private int comparedAt = -1;
 
     /** 0 until it is needed. */
     private int bytes;
 
-    LogPattern(MessageTokens first, long number) {
+    LogPattern(LogMessageTokens first, long number) {
         this.id = first.hash();
         this.number = number;
         this.tokens = first.toArray();
@@ -51,8 +51,8 @@ public final class LogPattern {
         this.number = stored.number();
         this.tokens = stored.tokens();
         this.pieces = pieces;
-        this.forms = HashArrays.union(HashArrays.NONE, stored.forms(), FORMS_MAX);
-        this.contexts = HashArrays.union(HashArrays.NONE, stored.contexts(), CONTEXTS_MAX);
+        this.forms = SmallHashSets.union(SmallHashSets.NONE, stored.forms(), FORMS_MAX);
+        this.contexts = SmallHashSets.union(SmallHashSets.NONE, stored.contexts(), CONTEXTS_MAX);
     }
 
     Stored stored() {
@@ -61,7 +61,7 @@ public final class LogPattern {
 
     /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
     public String id() {
-        return HashArrays.toId(id);
+        return SmallHashSets.toId(id);
     }
 
     /** The number of patterns created before this one. */
@@ -109,11 +109,11 @@ public final class LogPattern {
     }
 
     void reachedBy(long hash) {
-        forms = hash == id ? forms : HashArrays.with(forms, hash, FORMS_MAX);
+        forms = hash == id ? forms : SmallHashSets.with(forms, hash, FORMS_MAX);
     }
 
     void taught(long context) {
-        contexts = HashArrays.with(contexts, context, CONTEXTS_MAX);
+        contexts = SmallHashSets.with(contexts, context, CONTEXTS_MAX);
     }
 
     int taughtCount() {
@@ -137,11 +137,11 @@ public final class LogPattern {
         pinned = wanted;
     }
 
-    /** The positions that have {@link MessageTokens#ANY}, as bits. */
+    /** The positions that have {@link LogMessageTokens#ANY}, as bits. */
     long wildcards() {
         long wildcards = 0;
         for (int i = 0; i < tokens.length; i++) {
-            wildcards |= tokens[i] == MessageTokens.ANY ? 1L << i : 0;
+            wildcards |= tokens[i] == LogMessageTokens.ANY ? 1L << i : 0;
         }
         return wildcards;
     }
@@ -155,16 +155,16 @@ public final class LogPattern {
     void mergeInto(LogPattern older) {
         successor = older;
         older.reachedBy(id);
-        older.forms = HashArrays.union(older.forms, forms, FORMS_MAX);
-        older.contexts = HashArrays.union(older.contexts, contexts, CONTEXTS_MAX);
+        older.forms = SmallHashSets.union(older.forms, forms, FORMS_MAX);
+        older.contexts = SmallHashSets.union(older.contexts, contexts, CONTEXTS_MAX);
     }
 
     /** Lets the tokens vary at the positions whose bits are set. */
     void widen(long positions) {
         for (long rest = positions; rest != 0; rest &= rest - 1) {
-            tokens[Long.numberOfTrailingZeros(rest)] = MessageTokens.ANY;
+            tokens[Long.numberOfTrailingZeros(rest)] = LogMessageTokens.ANY;
         }
-        pieces = TokenizedTemplate.replace(pieces, positions, MessageTokens.PLACEHOLDER);
+        pieces = TokenizedTemplate.replace(pieces, positions, LogMessageTokens.PLACEHOLDER);
         bytes = 0;
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's edit of patterns, as {@link PatternRegistry#edit} reads it. Immutable.
+ * A user's edit of patterns, as {@link LogPatternRegistry#edit} reads it. Immutable.
  *
  * @param ids one, but for a merge
  * @param name null to keep it

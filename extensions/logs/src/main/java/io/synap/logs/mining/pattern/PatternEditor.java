@@ -18,23 +18,24 @@ final class PatternEditor {
     /** Edited patterns are never evicted. */
     static final int EDITED_MAX = 400;
 
-    private final TrackedPatternTable trackedPatterns;
-    private final List<TrackedPattern> edited;
+    private final PatternRegistryTable trackedPatterns;
+    private final List<PatternRegistryEntry> edited;
 
-    PatternEditor(TrackedPatternTable trackedPatterns) {
+    PatternEditor(PatternRegistryTable trackedPatterns) {
         this.trackedPatterns = trackedPatterns;
-        this.edited =
-                trackedPatterns.all().stream().filter(TrackedPattern::isEdited).toList();
+        this.edited = trackedPatterns.all().stream()
+                .filter(PatternRegistryEntry::isEdited)
+                .toList();
     }
 
     void apply(PatternEdit edit) {
-        TrackedPattern trackedPattern = find(edit.ids().getFirst());
-        PatternEditState edits = trackedPattern.edits();
+        PatternRegistryEntry trackedPattern = find(edit.ids().getFirst());
+        PatternOverrides edits = trackedPattern.edits();
         switch (edit.action()) {
             case UPDATE ->
                 set(Map.of(
                         trackedPattern,
-                        new PatternEditState(
+                        new PatternOverrides(
                                 Objects.requireNonNullElse(edit.name(), edits.name()),
                                 Objects.requireNonNullElse(edit.ignored(), edits.ignored()),
                                 edits.mergedInto(),
@@ -54,9 +55,9 @@ final class PatternEditor {
     }
 
     /** The tracked pattern with this id or former id; for a part of a merged pattern, its first part. */
-    private TrackedPattern find(String id) {
-        long hash = HashArrays.ofId(StoredPatternReader.checkId(id));
-        TrackedPattern trackedPattern = trackedPatterns.get(hash);
+    private PatternRegistryEntry find(String id) {
+        long hash = SmallHashSets.ofId(StoredPatternReader.checkId(id));
+        PatternRegistryEntry trackedPattern = trackedPatterns.get(hash);
         if (trackedPattern == null) {
             trackedPattern = trackedPatterns.all().stream()
                     .filter(each -> each.hasReplaced(hash))
@@ -65,11 +66,11 @@ final class PatternEditor {
         }
         return trackedPattern.edits().inMerge()
                 ? Objects.requireNonNull(trackedPatterns.get(
-                        HashArrays.ofId(trackedPattern.edits().mergedInto())))
+                        SmallHashSets.ofId(trackedPattern.edits().mergedInto())))
                 : trackedPattern;
     }
 
-    private List<TrackedPattern> parts(TrackedPattern first) {
+    private List<PatternRegistryEntry> parts(PatternRegistryEntry first) {
         String id = first.edits().mergedInto();
         return id.isEmpty()
                 ? List.of(first)
@@ -78,8 +79,8 @@ final class PatternEditor {
                         .toList();
     }
 
-    private void merge(TrackedPattern first, List<String> ids) {
-        Set<TrackedPattern> parts = new LinkedHashSet<>(List.of(first));
+    private void merge(PatternRegistryEntry first, List<String> ids) {
+        Set<PatternRegistryEntry> parts = new LinkedHashSet<>(List.of(first));
         ids.forEach(id -> parts.addAll(parts(find(id))));
         require(parts.size() > 1, first, "is the only one that these ids lead to");
         if (parts.size() > PatternEdit.PARTS_MAX) {
@@ -88,17 +89,17 @@ final class PatternEditor {
         }
         parts.forEach(each -> require(each.edits().splitVariable() == 0, each, "is split; undo that first"));
         String template = TokenizedTemplate.commonTemplate(
-                parts.stream().map(TrackedPattern::pieces).toList());
-        merge(List.copyOf(parts), HashArrays.toId(first.id), template);
+                parts.stream().map(PatternRegistryEntry::pieces).toList());
+        merge(List.copyOf(parts), SmallHashSets.toId(first.id), template);
     }
 
-    private void merge(List<TrackedPattern> parts, String id, String template) {
-        Map<TrackedPattern, PatternEditState> next = new LinkedHashMap<>();
+    private void merge(List<PatternRegistryEntry> parts, String id, String template) {
+        Map<PatternRegistryEntry, PatternOverrides> next = new LinkedHashMap<>();
         parts.forEach(each -> next.put(each, each.edits().merged(id, template)));
         set(next);
     }
 
-    private void split(TrackedPattern trackedPattern, int variable) {
+    private void split(PatternRegistryEntry trackedPattern, int variable) {
         int variables = Long.bitCount(TokenizedTemplate.variables(trackedPattern.pieces()));
         int before = trackedPattern.edits().splitVariable();
         require(
@@ -116,24 +117,24 @@ final class PatternEditor {
         set(Map.of(trackedPattern, trackedPattern.edits().split(variable)));
     }
 
-    private void undoSplit(TrackedPattern trackedPattern) {
+    private void undoSplit(PatternRegistryEntry trackedPattern) {
         require(trackedPattern.edits().splitVariable() != 0, trackedPattern, "is not split");
-        List<TrackedPattern> values = new ArrayList<>(trackedPatterns.splitFrom(trackedPattern));
-        for (TrackedPattern each : values) {
+        List<PatternRegistryEntry> values = new ArrayList<>(trackedPatterns.splitFrom(trackedPattern));
+        for (PatternRegistryEntry each : values) {
             require(!each.edits().inMerge(), each, "is merged; undo that first");
             require(each.edits().splitVariable() == 0, each, "is split; undo that first");
         }
         set(Map.of(trackedPattern, trackedPattern.edits().split(0)));
-        for (TrackedPattern each : values) {
+        for (PatternRegistryEntry each : values) {
             trackedPattern.absorb(each);
             trackedPatterns.remove(each);
         }
         trackedPatterns.measure(trackedPattern);
     }
 
-    private void set(Map<TrackedPattern, PatternEditState> next) {
+    private void set(Map<PatternRegistryEntry, PatternOverrides> next) {
         long added = next.entrySet().stream()
-                .filter(each -> !each.getKey().isEdited() && !each.getValue().equals(PatternEditState.NONE))
+                .filter(each -> !each.getKey().isEdited() && !each.getValue().equals(PatternOverrides.NONE))
                 .count();
         if (added > 0 && edited.size() + added > EDITED_MAX) {
             throw new SynapException(
@@ -148,10 +149,11 @@ final class PatternEditor {
         });
     }
 
-    private static void require(boolean holds, TrackedPattern trackedPattern, String otherwise) {
+    private static void require(boolean holds, PatternRegistryEntry trackedPattern, String otherwise) {
         if (!holds) {
             throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT, "the pattern " + HashArrays.toId(trackedPattern.id) + " " + otherwise);
+                    ErrorCode.INVALID_ARGUMENT,
+                    "the pattern " + SmallHashSets.toId(trackedPattern.id) + " " + otherwise);
         }
     }
 }

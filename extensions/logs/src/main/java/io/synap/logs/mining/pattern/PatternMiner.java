@@ -25,12 +25,12 @@ public final class PatternMiner {
     private final long bytesMax;
     private final Consumer<LogPattern> ended;
     private final VariableMasker masker = new VariableMasker();
-    private final VariableContextHints contexts = new VariableContextHints();
+    private final PatternVariableHints contexts = new PatternVariableHints();
     private final Set<LogPattern> patterns = new LinkedHashSet<>();
     /** By the hash of a message's tokens, so that most messages need one lookup, and by that of a pattern's own. */
     private final Map<Long, LogPattern> byTokens = new HashMap<>();
 
-    private final Map<Long, PatternMergeGroup> byLayout = new HashMap<>();
+    private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
     private long patternBytes;
     /** Merged patterns stay in {@link #byTokens} until the next eviction. */
     private long mergedBytes;
@@ -57,7 +57,7 @@ public final class PatternMiner {
         return add(masker.mask(line, start));
     }
 
-    LogPattern add(MessageTokens tokens) {
+    LogPattern add(LogMessageTokens tokens) {
         Long hash = tokens.hash();
         LogPattern pattern = byTokens.get(hash);
         if (pattern == null) {
@@ -78,7 +78,7 @@ public final class PatternMiner {
     }
 
     /** The tokens of a message, which are valid until the next one. */
-    MessageTokens mask(String message) {
+    LogMessageTokens mask(String message) {
         return masker.mask(message, 0);
     }
 
@@ -125,11 +125,11 @@ public final class PatternMiner {
         return evicted;
     }
 
-    private LogPattern learn(MessageTokens tokens) {
+    private LogPattern learn(LogMessageTokens tokens) {
         int[] values = tokens.toArray();
         List<int[]> simpler = tokens.simpler();
         for (int[] each : simpler) {
-            LogPattern known = byTokens.get(MessageTokens.hash(each, each.length));
+            LogPattern known = byTokens.get(LogMessageTokens.hash(each, each.length));
             if (known != null) {
                 return known;
             }
@@ -144,7 +144,7 @@ public final class PatternMiner {
         if (pattern != null) {
             return pattern;
         }
-        PatternMergeGroup neighbours = neighbours(values);
+        PatternMergeCandidates neighbours = neighbours(values);
         pattern = new LogPattern(tokens, created++);
         patterns.add(pattern);
         patternBytes += pattern.bytes();
@@ -152,10 +152,10 @@ public final class PatternMiner {
         return mergeAll(pattern, neighbours);
     }
 
-    private LogPattern mergeAll(LogPattern first, PatternMergeGroup neighbours) {
+    private LogPattern mergeAll(LogPattern first, PatternMergeCandidates neighbours) {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
-        for (PatternMergeGroup.Merge merge; (merge = neighbours.mergeWith(pattern, contexts)) != null; ) {
+        for (PatternMergeCandidates.Merge merge; (merge = neighbours.mergeWith(pattern, contexts)) != null; ) {
             pattern = merge(merge, neighbours);
         }
         pattern.compared(contexts.size());
@@ -163,12 +163,12 @@ public final class PatternMiner {
     }
 
     private @Nullable LogPattern match(int[] tokens) {
-        PatternMergeGroup neighbours = byLayout.get(PatternMergeGroup.layout(tokens));
+        PatternMergeCandidates neighbours = byLayout.get(PatternMergeCandidates.layout(tokens));
         return neighbours == null ? null : neighbours.match(tokens, byTokens);
     }
 
-    private PatternMergeGroup neighbours(int[] tokens) {
-        return byLayout.computeIfAbsent(PatternMergeGroup.layout(tokens), layout -> new PatternMergeGroup());
+    private PatternMergeCandidates neighbours(int[] tokens) {
+        return byLayout.computeIfAbsent(PatternMergeCandidates.layout(tokens), layout -> new PatternMergeCandidates());
     }
 
     /** Lets messages find a pattern. Its first message always does, so no other pattern gets its id. */
@@ -178,19 +178,19 @@ public final class PatternMiner {
             byTokens.putIfAbsent(form, pattern);
         }
         if (pattern.wildcards() != 0) {
-            byTokens.put(MessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
+            byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
             neighbours(pattern.tokens()).addWildcards(pattern.wildcards());
         }
     }
 
-    private LogPattern merge(PatternMergeGroup.Merge merge, PatternMergeGroup neighbours) {
+    private LogPattern merge(PatternMergeCandidates.Merge merge, PatternMergeCandidates neighbours) {
         LogPattern oldest = Collections.min(merge.patterns(), Comparator.comparingLong(LogPattern::number));
         for (LogPattern each : merge.patterns()) {
             contexts.learnValues(oldest, each.tokens(), merge.positions());
             patternBytes -= each.bytes();
             neighbours.remove(each);
             if (each.wildcards() != 0) {
-                byTokens.remove(MessageTokens.hash(each.tokens(), each.tokens().length));
+                byTokens.remove(LogMessageTokens.hash(each.tokens(), each.tokens().length));
             }
             if (each != oldest) {
                 mergedBytes += each.bytes();

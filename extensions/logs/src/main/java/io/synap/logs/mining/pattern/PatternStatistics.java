@@ -40,7 +40,7 @@ final class PatternStatistics {
     /** The first one, and recent ones. */
     private final List<Example> examples = new ArrayList<>(1);
 
-    private final List<VariableStatistics> variables = new ArrayList<>(0);
+    private final List<PatternVariableStats> variables = new ArrayList<>(0);
     /** Those of {@link #variables}, as bits. */
     private long positions;
 
@@ -82,19 +82,19 @@ final class PatternStatistics {
     }
 
     /** Counts the values that a message has at the positions whose bits are set. */
-    void addValues(MessageTokens tokens, long wanted) {
+    void addValues(LogMessageTokens tokens, long wanted) {
         long rest = wanted;
         for (int i = 0; i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            variable(position).add(tokens.text(position, VariableStatistics.CHARS_MAX), 1);
+            variable(position).add(tokens.text(position, PatternVariableStats.CHARS_MAX), 1);
         }
     }
 
-    private VariableStatistics variable(int position) {
+    private PatternVariableStats variable(int position) {
         int index = before(positions, position);
         if ((positions & 1L << position) == 0) {
             positions |= 1L << position;
-            variables.add(index, new VariableStatistics());
+            variables.add(index, new PatternVariableStats());
         }
         return variables.get(index);
     }
@@ -111,7 +111,7 @@ final class PatternStatistics {
         for (long rest = wanted & ~TokenizedTemplate.variables(pieces); rest != 0 && count > 0; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             String word = texts[position].substring(texts[position].startsWith(" ") ? 1 : 0);
-            variable(position).add(PatternStrings.cut(word, 0, word.length(), VariableStatistics.CHARS_MAX), count);
+            variable(position).add(PatternStrings.cut(word, 0, word.length(), PatternVariableStats.CHARS_MAX), count);
         }
         while (positions != 0
                 && before(wanted, Long.SIZE - 1 - Long.numberOfLeadingZeros(positions)) >= VARIABLES_MAX) {
@@ -136,7 +136,7 @@ final class PatternStatistics {
     void addAll(PatternStatistics other) {
         addCounts(other);
         long rest = other.positions;
-        for (VariableStatistics each : other.variables) {
+        for (PatternVariableStats each : other.variables) {
             variable(Long.numberOfTrailingZeros(rest)).addAll(each);
             rest &= rest - 1;
         }
@@ -179,10 +179,10 @@ final class PatternStatistics {
                 .toList();
     }
 
-    List<VariableStatistics.Shown> variables(String pieces) {
-        List<VariableStatistics.Shown> all = new ArrayList<>();
+    List<PatternVariableStats.Shown> variables(String pieces) {
+        List<PatternVariableStats.Shown> all = new ArrayList<>();
         long rest = positions;
-        for (VariableStatistics each : variables) {
+        for (PatternVariableStats each : variables) {
             all.add(each.shown(before(TokenizedTemplate.variables(pieces), Long.numberOfTrailingZeros(rest)) + 1));
             rest &= rest - 1;
         }
@@ -194,7 +194,7 @@ final class PatternStatistics {
         for (Example each : examples) {
             bytes += 28 + PatternStrings.bytes(each.text());
         }
-        for (VariableStatistics each : variables) {
+        for (PatternVariableStats each : variables) {
             bytes += each.bytes();
         }
         return bytes;
@@ -225,7 +225,7 @@ final class PatternStatistics {
         json.writeEndArray();
         json.writeNumber(positions);
         json.writeStartArray();
-        for (VariableStatistics each : variables) {
+        for (PatternVariableStats each : variables) {
             each.write(json);
         }
         json.writeEndArray();
@@ -250,7 +250,7 @@ final class PatternStatistics {
                     examples.path(i + 1).asText()));
         }
         read.positions = json.path(6).longValue();
-        json.path(7).forEach(each -> read.variables.add(VariableStatistics.read(each)));
+        json.path(7).forEach(each -> read.variables.add(PatternVariableStats.read(each)));
         return read;
     }
 }

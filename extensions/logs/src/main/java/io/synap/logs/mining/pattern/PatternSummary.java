@@ -52,7 +52,7 @@ public record PatternSummary(
         while (severity > 0 && !levels.containsKey(LEVELS.get(severity))) {
             severity--;
         }
-        PatternEditState edits = head.editsOrNone();
+        PatternOverrides edits = head.editsOrNone();
         return new PatternSummary(
                 head.id(),
                 edits.inMerge() ? edits.mergedTemplate() : TokenizedTemplate.template(head.pieces()),

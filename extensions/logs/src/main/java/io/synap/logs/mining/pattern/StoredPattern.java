@@ -36,9 +36,9 @@ record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statis
             Map<String, Long> levels,
             List<String> formerIds,
             String splitFrom,
-            @Nullable PatternEditState edits) {
-        PatternEditState editsOrNone() {
-            return Objects.requireNonNullElse(edits, PatternEditState.NONE);
+            @Nullable PatternOverrides edits) {
+        PatternOverrides editsOrNone() {
+            return Objects.requireNonNullElse(edits, PatternOverrides.NONE);
         }
     }
 

@@ -3,7 +3,7 @@ package io.synap.logs.mining.pattern;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
@@ -24,12 +24,12 @@ import java.util.stream.Stream;
 
 /** Reads the patterns that the worker has stored for a project. Each method reads all once, and keeps few. Immutable. */
 public final class StoredPatternReader {
-    private record Part(String id, String template, long count, List<VariableStatistics.Shown> variables) {}
+    private record Part(String id, String template, long count, List<PatternVariableStats.Shown> variables) {}
 
     private record Details(
             List<PatternTimeline.Bucket> timeline,
             List<PatternStatistics.Example> examples,
-            List<VariableStatistics.Shown> variables,
+            List<PatternVariableStats.Shown> variables,
             List<Part> parts,
             Set<String> formerIds) {}
 
@@ -41,7 +41,7 @@ public final class StoredPatternReader {
     private final Supplier<Stream<byte[]>> stored;
     private final Supplier<Stream<byte[]>> recent;
 
-    public StoredPatternReader(ProjectRooms rooms) {
+    public StoredPatternReader(LogProjectRooms rooms) {
         this(
                 () -> rooms.patterns().map(RoomEvent::value),
                 () -> rooms.latestPatterns(RECENT_EVENTS).map(RoomEvent::value));
@@ -109,10 +109,10 @@ public final class StoredPatternReader {
     }
 
     /** As {@link #summaries}, with ids and examples. */
-    public Stream<SampledPattern> sampled() {
-        Stream<SampledPattern.Part> all = stored.get()
-                .map(each -> new SampledPattern.Part(StoredPattern.readHead(each), () -> StoredPattern.read(each)));
-        return grouped(all, SampledPattern.Part::head).map(SampledPattern::of);
+    public Stream<PatternWithExample> sampled() {
+        Stream<PatternWithExample.Part> all = stored.get()
+                .map(each -> new PatternWithExample.Part(StoredPattern.readHead(each), () -> StoredPattern.read(each)));
+        return grouped(all, PatternWithExample.Part::head).map(PatternWithExample::of);
     }
 
     /**
@@ -120,18 +120,18 @@ public final class StoredPatternReader {
      *
      * @throws SynapException PATTERN_NOT_FOUND
      */
-    public SampledPattern sampled(String id) {
+    public PatternWithExample sampled(String id) {
         return sampled(existingParts(id));
     }
 
     /** As {@link #sampled(String)}; empty if the id leads to no pattern. */
-    public Optional<SampledPattern> find(String id) {
+    public Optional<PatternWithExample> find(String id) {
         return Optional.of(parts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::sampled);
     }
 
-    private static SampledPattern sampled(List<StoredPattern> parts) {
-        return SampledPattern.of(parts.stream()
-                .map(each -> new SampledPattern.Part(each.head(), () -> each))
+    private static PatternWithExample sampled(List<StoredPattern> parts) {
+        return PatternWithExample.of(parts.stream()
+                .map(each -> new PatternWithExample.Part(each.head(), () -> each))
                 .toList());
     }
 
@@ -176,7 +176,7 @@ public final class StoredPatternReader {
     }
 
     /** @param view gives the fields that lists have too */
-    public ObjectNode details(String id, Function<SampledPattern, ObjectNode> view) {
+    public ObjectNode details(String id, Function<PatternWithExample, ObjectNode> view) {
         List<StoredPattern> parts = existingParts(id);
         ObjectNode json = view.apply(sampled(parts));
         PatternStatistics sum = new PatternStatistics();

@@ -28,7 +28,7 @@ final class TokenizedTemplate {
         for (int position = 0, from = 0; from < pieces.length(); position++) {
             int found = pieces.indexOf('\n', from);
             int end = found < 0 ? pieces.length() : found;
-            variables |= pieces.startsWith(MessageTokens.PLACEHOLDER, end - MessageTokens.PLACEHOLDER.length())
+            variables |= pieces.startsWith(LogMessageTokens.PLACEHOLDER, end - LogMessageTokens.PLACEHOLDER.length())
                     ? 1L << position
                     : 0;
             from = end + 1;
@@ -79,7 +79,7 @@ final class TokenizedTemplate {
             boolean skipsOne = j == other.length || (i < one.length && longest[i + 1][j] >= longest[i][j + 1]);
             String skipped = skipsOne ? one[i++] : other[j++];
             if (!inGap) {
-                common.add((skipped.startsWith(" ") ? " " : "") + MessageTokens.PLACEHOLDER);
+                common.add((skipped.startsWith(" ") ? " " : "") + LogMessageTokens.PLACEHOLDER);
             }
             inGap = true;
         }
@@ -87,6 +87,6 @@ final class TokenizedTemplate {
     }
 
     private static boolean isSameConstant(String one, String other) {
-        return one.strip().equals(other.strip()) && !one.strip().equals(MessageTokens.PLACEHOLDER);
+        return one.strip().equals(other.strip()) && !one.strip().equals(LogMessageTokens.PLACEHOLDER);
     }
 }

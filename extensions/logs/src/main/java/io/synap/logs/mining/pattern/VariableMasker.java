@@ -3,7 +3,7 @@ package io.synap.logs.mining.pattern;
 import io.synap.logs.parse.KeywordSet;
 
 /**
- * Splits a message into {@link MessageTokens} and recognizes what looks like a variable: numbers, ids, times, addresses, paths and
+ * Splits a message into {@link LogMessageTokens} and recognizes what looks like a variable: numbers, ids, times, addresses, paths and
  * quoted text. It also marks the words that are probably values. It reads each character a bounded number of times.
  * Confined to one thread.
  */
@@ -30,7 +30,7 @@ final class VariableMasker {
     private static final KeywordSet FAILURES = new KeywordSet(
             "not cannot unable invalid error errors fail fails failed failure exception reason cause because");
 
-    private final MessageTokens tokens = new MessageTokens();
+    private final LogMessageTokens tokens = new LogMessageTokens();
     private String line = "";
     private int start;
     private int end;
@@ -84,7 +84,7 @@ final class VariableMasker {
     }
 
     /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
-    MessageTokens mask(String text, int from) {
+    LogMessageTokens mask(String text, int from) {
         line = text;
         start = from;
         end = Math.min(text.length(), from + CHARS_MAX);
@@ -256,7 +256,7 @@ final class VariableMasker {
         if ((kinds & DIGIT) != 0) {
             return withDigit(from, to, kinds);
         }
-        if (tokens.last(1) == MessageTokens.VARIABLE && isSuffix(from, to)) {
+        if (tokens.last(1) == LogMessageTokens.VARIABLE && isSuffix(from, to)) {
             tokens.extend(to);
             return to;
         }
@@ -396,12 +396,13 @@ final class VariableMasker {
         };
         boolean isSentence = isCapitalized(from) && at(to) == ' ' && Character.isLowerCase(at(to + 1));
         if (hasFailure) {
-            return (isSetOff || (isSentence && !MessageTokens.isMark(before))) && tokens.words() > 1;
+            return (isSetOff || (isSentence && !LogMessageTokens.isMark(before))) && tokens.words() > 1;
         }
         // What follows a tag such as "pool(main):" is the message itself, and a verb such as "Closing" names an event.
         return isSetOff
                 && isSentence
-                && (before == '=' || !(MessageTokens.isMark(tokens.last(2)) || MessageTokens.isMark(tokens.last(3))))
+                && (before == '='
+                        || !(LogMessageTokens.isMark(tokens.last(2)) || LogMessageTokens.isMark(tokens.last(3))))
                 && !line.startsWith("ing", to - 3)
                 && !line.startsWith("ed", to - 2)
                 && tokens.words() > 1;

@@ -9,8 +9,8 @@ import io.synap.client.pubsub.PubSubItem;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.MetadataStore;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It learns of input from a channel. Messages can be lost, so it also polls all projects: at the start, after a gap,
  * and once a minute. Workers are present in one room, and each project belongs to the one with the highest hash for it.
- * That only saves work: two workers of one project count nothing twice, see {@link ProjectCheckpointStore}.
+ * That only saves work: two workers of one project count nothing twice, see {@link MiningCheckpointStore}.
  */
 final class IngestBacklogTracker implements AutoCloseable {
     interface Listener {
@@ -87,7 +87,7 @@ final class IngestBacklogTracker implements AutoCloseable {
             // A subscription starts in the background, so the second scan finds what it has missed.
             if (++checks <= 2 || checks % CHECKS_PER_SCAN == 0 || mustScan || failing) {
                 mustScan = false;
-                MetadataStore.projectIds(client).forEach(projects::add);
+                ProjectMetadataStore.projectIds(client).forEach(projects::add);
             }
             measure();
             listener.checked();
@@ -102,7 +102,8 @@ final class IngestBacklogTracker implements AutoCloseable {
     }
 
     private synchronized void subscribe() {
-        messages = open(messages, () -> Live.forEach(client.pubsub().subscribe(ProjectRooms.CHANNEL), this::received));
+        messages =
+                open(messages, () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::received));
         presence = consumes ? open(presence, () -> client.presence().join(WORKERS, self)) : null;
     }
 
@@ -116,7 +117,7 @@ final class IngestBacklogTracker implements AutoCloseable {
     }
 
     private void received(PubSubItem<String> item) {
-        if (item instanceof PubSubItem.Message<String> message && projects.size() < MetadataStore.ITEMS_MAX) {
+        if (item instanceof PubSubItem.Message<String> message && projects.size() < ProjectMetadataStore.ITEMS_MAX) {
             projects.add(message.payload());
             notify(message.payload(), false);
         } else {
@@ -144,7 +145,7 @@ final class IngestBacklogTracker implements AutoCloseable {
             // A message that arrives during the calls adds it again.
             projects.remove(project);
             try {
-                ProjectRooms rooms = new ProjectRooms(client, project);
+                LogProjectRooms rooms = new LogProjectRooms(client, project);
                 RoomInfo input = rooms.backlog();
                 if (input.length() > 0 || rooms.checkpoint().remineOffset() >= 0) {
                     projects.add(project);

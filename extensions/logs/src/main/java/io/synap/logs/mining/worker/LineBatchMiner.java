@@ -2,14 +2,14 @@ package io.synap.logs.mining.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.synap.logs.mining.pattern.PatternRegistry;
+import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.LokiStreamLabels;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.logs.store.StreamLabels;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,15 +31,15 @@ final class LineBatchMiner {
 
     private final RawLineBatch batch;
     private final long receivedMillis;
-    private final SourceParsingState source;
-    private final PatternRegistry patterns;
+    private final LogSourceParseState source;
+    private final LogPatternRegistry patterns;
     private final LogAnalysisCounters counters;
 
     LineBatchMiner(
             RawLineBatch batch,
             long receivedMillis,
-            SourceParsingState source,
-            PatternRegistry patterns,
+            LogSourceParseState source,
+            LogPatternRegistry patterns,
             LogAnalysisCounters counters) {
         this.batch = batch;
         this.receivedMillis = receivedMillis;
@@ -49,8 +49,8 @@ final class LineBatchMiner {
     }
 
     /** Counts an entry with its pattern. The former id is that in its record, or empty. */
-    static PatternRegistry.Mined add(
-            PatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
+    static LogPatternRegistry.Mined add(
+            LogPatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
         long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
         return patterns.addAgain(
                 formerId, entry.message(), millis, receivedMillis, entry.level().text(), entry.body());
@@ -76,7 +76,7 @@ final class LineBatchMiner {
         } catch (RuntimeException | StackOverflowError failure) {
             if (lines.size() == 1) {
                 ParsedLogEntry whole = ParsedLogEntry.unparsed(lines.getFirst().text());
-                failed(whole, StreamLabels.of(lines.getFirst(), whole), failure);
+                failed(whole, LokiStreamLabels.of(lines.getFirst(), whole), failure);
             } else {
                 mine(lines.subList(0, lines.size() / 2));
                 mine(lines.subList(lines.size() / 2, lines.size()));
@@ -85,7 +85,7 @@ final class LineBatchMiner {
         }
         int first = 0;
         for (ParsedLogEntry each : entries) {
-            StreamLabels sent = StreamLabels.of(lines.get(first), each);
+            LokiStreamLabels sent = LokiStreamLabels.of(lines.get(first), each);
             first += each.lines();
             if (each.continuation()) {
                 records.add(new LogRecord(each, "", "", sent));
@@ -95,9 +95,9 @@ final class LineBatchMiner {
         }
     }
 
-    private void mine(ParsedLogEntry entry, StreamLabels sent) {
+    private void mine(ParsedLogEntry entry, LokiStreamLabels sent) {
         try {
-            PatternRegistry.Mined pattern = add(patterns, "", entry, receivedMillis);
+            LogPatternRegistry.Mined pattern = add(patterns, "", entry, receivedMillis);
             if (patterns.wasFirst()) {
                 firstOfPatterns.add(Integer.toString(records.size()));
             }
@@ -117,7 +117,7 @@ final class LineBatchMiner {
         }
     }
 
-    private void failed(ParsedLogEntry entry, StreamLabels sent, Throwable failure) {
+    private void failed(ParsedLogEntry entry, LokiStreamLabels sent, Throwable failure) {
         if (!tally.problems.containsKey(IngestProblem.FAILED.text())) {
             LOG.warn("a line of the source {} is kept without a pattern", batch.source(), failure);
         }

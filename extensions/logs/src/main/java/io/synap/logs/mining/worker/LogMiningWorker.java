@@ -2,9 +2,9 @@ package io.synap.logs.mining.worker;
 
 import io.synap.client.SynapClient;
 import io.synap.client.error.SynapClientException;
-import io.synap.extension.storage.StorageBudget;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.store.LogAnalysisCounters;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.time.Duration;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ public final class LogMiningWorker implements AutoCloseable {
     private final SynapClient client;
     private final long memoryBytesMax;
     private final long projectBytesMax;
-    private final StorageBudget capacity;
+    private final ExtensionStorageBudget capacity;
     private final LogAnalysisCounters counters;
     private final ScheduledThreadPoolExecutor turns;
     private final IngestBacklogTracker backlog;
@@ -78,7 +78,7 @@ public final class LogMiningWorker implements AutoCloseable {
             SynapClient client,
             int threads,
             long memoryBytesMax,
-            StorageBudget capacity,
+            ExtensionStorageBudget capacity,
             LogAnalysisCounters counters) {
         this.capacity = capacity;
         this.client = client;
@@ -118,7 +118,10 @@ public final class LogMiningWorker implements AutoCloseable {
         try {
             if (consumer == null) {
                 consumer = new ProjectLogConsumer(
-                        new ProjectRooms(client, project), projectBytesMax, bytes -> grant(project, bytes), counters);
+                        new LogProjectRooms(client, project),
+                        projectBytesMax,
+                        bytes -> grant(project, bytes),
+                        counters);
             }
             boolean wasClean = !consumer.hasChanges();
             hasMore = consumer.step();

@@ -9,21 +9,21 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.Trim;
+import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.extension.storage.RoomHandle;
-import io.synap.extension.storage.StorageBudget;
 import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.mining.pattern.PatternRegistry;
+import io.synap.logs.mining.pattern.LogPatternRegistry;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceProgress;
-import io.synap.logs.store.ProjectCheckpoint;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.MiningCheckpoint;
+import io.synap.logs.store.MiningControlMessage;
 import io.synap.logs.store.RawLineBatch;
-import io.synap.logs.store.WorkerControlEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.HashSet;
@@ -70,20 +70,20 @@ final class ProjectLogConsumer {
     private static final int REFUSALS_MAX = 16;
     private static final int FIXED_BYTES = 4096;
     private static final long SOURCE_BYTES = 1024;
-    private static final String SOURCE_KEY = ProjectRooms.SOURCE + "/";
+    private static final String SOURCE_KEY = LogProjectRooms.SOURCE + "/";
 
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     private final LogAnalysisCounters counters;
     private final long epoch;
     private final long streamBytesMax;
-    private final PatternRegistry patterns;
+    private final LogPatternRegistry patterns;
     /** The least recently active one first. */
-    private final LinkedHashMap<String, SourceParsingState> sources = new LinkedHashMap<>();
+    private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
 
     private final Set<String> changedSources = new HashSet<>();
-    private final ProjectCheckpointStore state;
+    private final MiningCheckpointStore state;
     private final IngestCounts total;
-    private final TreeMap<Long, ProjectCheckpoint.Refusal> refusals;
+    private final TreeMap<Long, MiningCheckpoint.Refusal> refusals;
     private long streamBytes;
     private long uncommittedBytes;
     private long restoredPatterns;
@@ -105,14 +105,14 @@ final class ProjectLogConsumer {
      * @param bytesMax of its patterns; the parsers of its streams may use a seventh more
      * @param grant gets the heap that the patterns use while they are loaded, and returns how much they may keep
      */
-    ProjectLogConsumer(ProjectRooms rooms, long bytesMax, LongUnaryOperator grant, LogAnalysisCounters counters) {
+    ProjectLogConsumer(LogProjectRooms rooms, long bytesMax, LongUnaryOperator grant, LogAnalysisCounters counters) {
         this.rooms = rooms;
         this.counters = counters;
         epoch = rooms.backlog().epoch();
-        patterns = new PatternRegistry(bytesMax);
+        patterns = new LogPatternRegistry(bytesMax);
         streamBytesMax = bytesMax / 7;
-        state = new ProjectCheckpointStore(rooms, event -> restore(event, grant));
-        ProjectCheckpoint last = state.loaded();
+        state = new MiningCheckpointStore(rooms, event -> restore(event, grant));
+        MiningCheckpoint last = state.loaded();
         total = new IngestCounts(last.lines(), last.entries(), last.bytes(), last.problems(), Map.of());
         refusals = new TreeMap<>(last.refusals());
         number = last.number();
@@ -125,15 +125,15 @@ final class ProjectLogConsumer {
 
     private void restore(RoomEvent<byte[]> event, LongUnaryOperator grant) {
         switch (event.type().orElse("")) {
-            case ProjectRooms.PATTERN -> {
+            case LogProjectRooms.PATTERN -> {
                 patterns.restore(event.value());
                 if (++restoredPatterns % PATTERNS_PER_GRANT == 0) {
                     patterns.shrinkTo(grant.applyAsLong(patterns.bytes()));
                 }
             }
-            case ProjectRooms.SOURCE -> {
+            case LogProjectRooms.SOURCE -> {
                 LogSourceProgress stored = SnakeCaseJson.read(event.value(), LogSourceProgress.class);
-                keep(stored.source(), new SourceParsingState(stored));
+                keep(stored.source(), new LogSourceParseState(stored));
             }
             default -> {}
         }
@@ -168,7 +168,7 @@ final class ProjectLogConsumer {
     }
 
     /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
-    void fitInto(StorageBudget capacity) {
+    void fitInto(ExtensionStorageBudget capacity) {
         if (patterns.bytes() > PATTERN_BYTES_MIN
                 && capacity.freeBytes(rooms.state().name()) < 0) {
             shrinkPatternsTo(patterns.bytes() / 64 * 63);
@@ -217,7 +217,7 @@ final class ProjectLogConsumer {
     /** Returns whether a client waits for the result. */
     private boolean process(RoomEvent<byte[]> event) {
         String type = event.type().orElse("");
-        for (WorkerControlEvent each : WorkerControlEvent.values()) {
+        for (MiningControlMessage each : MiningControlMessage.values()) {
             if (each.type().equals(type)) {
                 commitIfFull(RawLineBatch.LINES_MAX);
                 apply(each, event);
@@ -239,8 +239,8 @@ final class ProjectLogConsumer {
 
     private void mine(RawLineBatch batch, RoomEvent<byte[]> event) {
         long receivedMillis = receivedMillis(event);
-        SourceParsingState source = Objects.requireNonNullElseGet(
-                take(batch.source()), () -> new SourceParsingState(LogSourceProgress.none(batch.source())));
+        LogSourceParseState source = Objects.requireNonNullElseGet(
+                take(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
         LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
@@ -267,7 +267,7 @@ final class ProjectLogConsumer {
 
     /** Stream ids stand still after the clock was set back, until it has caught up. The timestamp follows the clock. */
     private static long receivedMillis(RoomEvent<byte[]> input) {
-        long byId = ProjectRooms.receivedMillis(input);
+        long byId = LogProjectRooms.receivedMillis(input);
         long byClock = input.timestamp().toEpochMilli();
         return byId - byClock > CLOCK_STEP_MILLIS_MIN ? byClock : byId;
     }
@@ -309,7 +309,7 @@ final class ProjectLogConsumer {
                 () -> rooms.records().publish(first.isEmpty() ? timed : timed.field(LogRecord.FIRST, first)));
     }
 
-    private void apply(WorkerControlEvent control, RoomEvent<byte[]> event) {
+    private void apply(MiningControlMessage control, RoomEvent<byte[]> event) {
         byte[] data = event.data().orElse(new byte[0]);
         switch (control) {
             case EDIT -> edit(data, event.offset());
@@ -328,7 +328,7 @@ final class ProjectLogConsumer {
             patterns.edit(edit);
         } catch (RuntimeException refused) {
             ErrorCode code = refused instanceof SynapException known ? known.code() : ErrorCode.INVALID_ARGUMENT;
-            refusals.put(offset, new ProjectCheckpoint.Refusal(code.name(), String.valueOf(refused.getMessage())));
+            refusals.put(offset, new MiningCheckpoint.Refusal(code.name(), String.valueOf(refused.getMessage())));
             if (refusals.size() > REFUSALS_MAX) {
                 refusals.pollFirstEntry();
             }
@@ -336,7 +336,7 @@ final class ProjectLogConsumer {
     }
 
     private void purge(String source, String beforeId) {
-        SourceParsingState known = sources.get(source);
+        LogSourceParseState known = sources.get(source);
         From first = known == null ? From.first() : From.streamId(known.state().firstMillis() + "-0");
         rooms.records()
                 .events(first)
@@ -352,19 +352,20 @@ final class ProjectLogConsumer {
         state.remove(SOURCE_KEY + source);
     }
 
-    private @Nullable SourceParsingState take(String id) {
-        SourceParsingState source = sources.remove(id);
+    private @Nullable LogSourceParseState take(String id) {
+        LogSourceParseState source = sources.remove(id);
         streamBytes -= source == null ? 0 : source.streamBytes();
         return source;
     }
 
-    private void keep(String id, SourceParsingState source) {
+    private void keep(String id, LogSourceParseState source) {
         sources.put(id, source);
         streamBytes += source.streamBytes();
         if (streamBytes > streamBytesMax) {
             // Half of it at once, so that this is rare.
-            for (Iterator<SourceParsingState> byAge = sources.values().iterator(); streamBytes > streamBytesMax / 2; ) {
-                SourceParsingState idle = byAge.next();
+            for (Iterator<LogSourceParseState> byAge = sources.values().iterator();
+                    streamBytes > streamBytesMax / 2; ) {
+                LogSourceParseState idle = byAge.next();
                 streamBytes -= idle.streamBytes();
                 idle.forgetStreams();
             }
@@ -397,7 +398,7 @@ final class ProjectLogConsumer {
             for (LogRecord each : LogRecord.decode(event.value())) {
                 if (!each.patternId().isEmpty()) {
                     var _ = LineBatchMiner.add(
-                            patterns, each.patternId(), each.entry(), ProjectRooms.receivedMillis(event));
+                            patterns, each.patternId(), each.entry(), LogProjectRooms.receivedMillis(event));
                 }
             }
         } catch (RuntimeException unreadable) {
@@ -422,15 +423,15 @@ final class ProjectLogConsumer {
         if (!hasChanges) {
             return;
         }
-        PatternRegistry.Changes changes = patterns.takeChanges();
+        LogPatternRegistry.Changes changes = patterns.takeChanges();
         changes.removed().forEach(state::remove);
-        changes.changed().forEach((id, data) -> state.put(ProjectRooms.PATTERN, id, data));
+        changes.changed().forEach((id, data) -> state.put(LogProjectRooms.PATTERN, id, data));
         for (String id : changedSources) {
-            SourceParsingState source = Objects.requireNonNull(sources.get(id));
-            state.put(ProjectRooms.SOURCE, SOURCE_KEY + id, SnakeCaseJson.write(source.state()));
+            LogSourceParseState source = Objects.requireNonNull(sources.get(id));
+            state.put(LogProjectRooms.SOURCE, SOURCE_KEY + id, SnakeCaseJson.write(source.state()));
         }
         evicted += changes.evicted();
-        state.write(new ProjectCheckpoint(
+        state.write(new MiningCheckpoint(
                 ++number,
                 inputOffset,
                 controlOffset,

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /** Coordinates searches and the {@link LogIndexer}: the projects they wait for, and the published view. Thread-safe. */
 final class IndexRefreshCoordinator {
     private final Set<String> wanted = new HashSet<>();
-    private IndexView view = IndexView.NONE;
-    private IndexStatus status = new IndexStatus(IndexStatus.State.STARTING, "", 0, "");
+    private LogIndexView view = LogIndexView.NONE;
+    private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
     private long published;
     private boolean isSuspect;
     private boolean closed;
@@ -21,8 +21,8 @@ final class IndexRefreshCoordinator {
      *
      * @param isFar whether a view lacks too much to wait for
      */
-    synchronized IndexView view(
-            String project, Predicate<IndexView> isCurrent, Predicate<IndexView> isFar, Duration wait) {
+    synchronized LogIndexView view(
+            String project, Predicate<LogIndexView> isCurrent, Predicate<LogIndexView> isFar, Duration wait) {
         long start = System.nanoTime();
         // The indexer takes the request when it starts a turn, and one turn may not be enough.
         while (!isCurrent.test(view)) {
@@ -40,14 +40,14 @@ final class IndexRefreshCoordinator {
     }
 
     private boolean isPaused() {
-        return status.state() == IndexStatus.State.PAUSED;
+        return status.state() == LogIndexStatus.State.PAUSED;
     }
 
     private boolean isStopped() {
         return closed || Thread.currentThread().isInterrupted();
     }
 
-    synchronized IndexStatus status() {
+    synchronized LogIndexStatus status() {
         return status;
     }
 
@@ -69,7 +69,7 @@ final class IndexRefreshCoordinator {
         return taken;
     }
 
-    synchronized void report(IndexStatus next) {
+    synchronized void report(LogIndexStatus next) {
         if (!next.equals(status)) {
             status = next;
             notifyAll();
@@ -77,8 +77,8 @@ final class IndexRefreshCoordinator {
     }
 
     /** Takes over the reference. */
-    void publish(IndexView next) {
-        IndexView before;
+    void publish(LogIndexView next) {
+        LogIndexView before;
         synchronized (this) {
             before = view;
             view = next;

@@ -41,7 +41,7 @@ final class LogIndexWriter implements Closeable {
     /** Lucene would say at each start that it can be faster with a module that is not final. The reference keeps the level. */
     private static final java.util.logging.Logger LUCENE = java.util.logging.Logger.getLogger("org.apache.lucene");
 
-    final Map<String, IndexCheckpoint> positions = new HashMap<>();
+    final Map<String, LogIndexCheckpoint> positions = new HashMap<>();
 
     private final double bufferMegabytes;
     private final Directory directory;
@@ -95,7 +95,7 @@ final class LogIndexWriter implements Closeable {
             data.forEach((key, value) -> {
                 if (key.startsWith(POSITION)) {
                     byte[] json = value.getBytes(StandardCharsets.UTF_8);
-                    positions.put(key.substring(POSITION.length()), SnakeCaseJson.read(json, IndexCheckpoint.class));
+                    positions.put(key.substring(POSITION.length()), SnakeCaseJson.read(json, LogIndexCheckpoint.class));
                 }
             });
         } catch (IOException | RuntimeException unreadable) {

@@ -3,10 +3,10 @@ package io.synap.logs.query.index;
 import io.synap.client.codec.Codec;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.room.RoomInfo;
-import io.synap.logs.query.index.IndexStatus.State;
-import io.synap.logs.store.IndexSettings;
+import io.synap.logs.query.index.LogIndexStatus.State;
+import io.synap.logs.store.LogIndexSettings;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +48,7 @@ final class LogIndexer implements AutoCloseable {
     private final Instant started;
 
     // Confined to the thread.
-    private final Map<String, ProjectIndexer> feeds = new HashMap<>();
+    private final Map<String, ProjectLogIndexer> feeds = new HashMap<>();
     /** The rooms with work, by project. */
     private final Map<String, RoomInfo> behind = new LinkedHashMap<>();
     /** Since when each of those has had work without a break. */
@@ -146,9 +146,9 @@ final class LogIndexer implements AutoCloseable {
         store.client()
                 .rooms(Codec.bytes())
                 .blocking()
-                .list(ProjectRooms.RECORDS)
+                .list(LogProjectRooms.RECORDS)
                 .forEach(room -> {
-                    String project = room.room().substring(ProjectRooms.RECORDS.length());
+                    String project = room.room().substring(LogProjectRooms.RECORDS.length());
                     projects.add(project);
                     note(project, room);
                 });
@@ -169,7 +169,7 @@ final class LogIndexer implements AutoCloseable {
             }
             for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
                 batches += files.positions
-                        .getOrDefault(each.getKey(), IndexCheckpoint.NONE)
+                        .getOrDefault(each.getKey(), LogIndexCheckpoint.NONE)
                         .behind(each.getValue());
             }
         }
@@ -177,7 +177,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void pollProject(String project) {
-        ProjectRooms rooms = new ProjectRooms(store.client(), project);
+        LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
         rooms.records().infoIfExists().ifPresent(room -> note(project, room));
     }
 
@@ -192,7 +192,8 @@ final class LogIndexer implements AutoCloseable {
         if (behind.remove(project) == null) {
             return;
         }
-        ProjectIndexer feed = feeds.containsKey(project) ? feeds.get(project) : new ProjectIndexer(store, project);
+        ProjectLogIndexer feed =
+                feeds.containsKey(project) ? feeds.get(project) : new ProjectLogIndexer(store, project);
         changed();
         try {
             RoomInfo room = feed.step(open, adds);
@@ -216,17 +217,17 @@ final class LogIndexer implements AutoCloseable {
 
     private void publish(LogIndexWriter open) throws IOException {
         DirectoryReader reader = open.refresh();
-        Map<String, IndexCheckpoint> compared = new HashMap<>(open.positions);
+        Map<String, LogIndexCheckpoint> compared = new HashMap<>(open.positions);
         compared.keySet().retainAll(feeds.keySet());
         store.counters().indexBytes.set(LogIndexWriter.bytesOf(reader));
-        refreshCoordinator.publish(new IndexView(reader, compared).retain());
+        refreshCoordinator.publish(new LogIndexView(reader, compared).retain());
         isPublished = true;
         publishedNanos = System.nanoTime();
     }
 
     private void report(boolean adds) {
-        IndexStatus before = refreshCoordinator.status();
-        IndexStatus next = !adds
+        LogIndexStatus before = refreshCoordinator.status();
+        LogIndexStatus next = !adds
                 ? before.with(State.PAUSED, "the disk has less free space than logs.index_free_bytes_min")
                 : rebuilds ? before.with(State.REBUILDING, before.rebuiltReason()) : before.with(State.READY, "");
         if (next.state() == State.READY && before.state() != State.READY && before.state() != State.STARTING) {
@@ -235,7 +236,7 @@ final class LogIndexer implements AutoCloseable {
         report(next);
     }
 
-    private void report(IndexStatus next) {
+    private void report(LogIndexStatus next) {
         if (next.state() == State.PAUSED && !next.equals(refreshCoordinator.status())) {
             LOG.warn("the search index is paused: {}", next.reason());
         }
@@ -243,7 +244,7 @@ final class LogIndexer implements AutoCloseable {
         refreshCoordinator.report(next);
     }
 
-    private IndexSettings settings() {
+    private LogIndexSettings settings() {
         return store.settings().index();
     }
 
@@ -281,7 +282,7 @@ final class LogIndexer implements AutoCloseable {
         rebuilds = true;
         recovers = false;
         store.counters().indexRebuilds.increment();
-        report(new IndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
+        report(new LogIndexStatus(State.REBUILDING, reason, store.nowMillis(), reason));
     }
 
     /** Closes the index. The next round opens its last commit, and finds out whether that is damaged. */
@@ -289,7 +290,7 @@ final class LogIndexer implements AutoCloseable {
         try {
             closeFiles();
             if (failure instanceof LogIndexWriter.DamagedIndexException) {
-                refreshCoordinator.publish(IndexView.NONE);
+                refreshCoordinator.publish(LogIndexView.NONE);
                 LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
                 LogIndexWriter.delete(folder());
                 rebuild("the index was damaged");
@@ -326,7 +327,7 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void finish() {
-        refreshCoordinator.publish(IndexView.NONE);
+        refreshCoordinator.publish(LogIndexView.NONE);
         try {
             try {
                 if (files != null && temporary == null && !isCommitted) {

@@ -6,7 +6,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.StreamLabels;
+import io.synap.logs.store.LokiStreamLabels;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -139,7 +139,7 @@ final class LuceneDocumentBuilder {
     static String streamOf(Map<String, String> labels) {
         byte[] json = SnakeCaseJson.write(labels);
         return json.length > STREAM_BYTES_MAX
-                ? streamOf(Map.of(StreamLabels.SERVICE, "labels_too_long"))
+                ? streamOf(Map.of(LokiStreamLabels.SERVICE, "labels_too_long"))
                 : new String(json, StandardCharsets.UTF_8);
     }
 

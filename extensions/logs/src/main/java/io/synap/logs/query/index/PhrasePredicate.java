@@ -36,7 +36,7 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
     }
 
     @Override
-    public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+    public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
         int last = words.size() - 1;
         List<BytesRef> whole = IntStream.rangeClosed(0, last)
                 .filter(i -> !startsOpen(i) && !endsOpen(i))
@@ -66,7 +66,7 @@ record PhrasePredicate(List<String> words, boolean openStart, boolean openEnd) i
         return openEnd && index == words.size() - 1;
     }
 
-    private FixedBitSet withPart(SegmentSearcher segment, int index, FixedBitSet within) throws IOException {
+    private FixedBitSet withPart(LuceneSegmentSearcher segment, int index, FixedBitSet within) throws IOException {
         FixedBitSet found = segment.none();
         if (within.scanIsEmpty()) {
             return found;

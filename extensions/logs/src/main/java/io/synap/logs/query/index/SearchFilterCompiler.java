@@ -7,7 +7,7 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -25,7 +25,7 @@ final class SearchFilterCompiler {
     private final StoredPatternReader patterns;
     private int patternIds;
 
-    SearchFilterCompiler(ProjectRooms rooms) {
+    SearchFilterCompiler(LogProjectRooms rooms) {
         patterns = new StoredPatternReader(rooms);
     }
 

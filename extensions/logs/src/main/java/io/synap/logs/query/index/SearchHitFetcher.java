@@ -3,7 +3,7 @@ package io.synap.logs.query.index;
 import io.synap.client.error.SynapClientException;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.protocol.error.ErrorCode;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -24,7 +24,7 @@ final class SearchHitFetcher {
 
     private record Held(Found record, int bytes) {}
 
-    private final ProjectRooms rooms;
+    private final LogProjectRooms rooms;
     /** The indexes of the records that are not decoded yet, by the offsets of their events. */
     private final Map<Long, BitSet> expected = new HashMap<>();
 
@@ -33,7 +33,7 @@ final class SearchHitFetcher {
     private long decodedRecords;
     private long decodedBytes;
 
-    SearchHitFetcher(ProjectRooms rooms) {
+    SearchHitFetcher(LogProjectRooms rooms) {
         this.rooms = rooms;
     }
 

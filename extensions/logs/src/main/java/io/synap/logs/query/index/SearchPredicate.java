@@ -28,14 +28,14 @@ interface SearchPredicate {
     }
 
     /** Does not change {@code within}, and returns sets of its own. */
-    Match match(SegmentSearcher segment, FixedBitSet within) throws IOException;
+    Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException;
 
     boolean test(Found record);
 
     /** All of some conditions. */
     record All(List<SearchPredicate> parts) implements SearchPredicate {
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             FixedBitSet possible = within.clone();
             FixedBitSet unsure = segment.none();
             for (int i = 0; i < parts.size() && !possible.scanIsEmpty(); i++) {
@@ -57,7 +57,7 @@ interface SearchPredicate {
     /** The opposite of a condition. */
     record Not(SearchPredicate part) implements SearchPredicate {
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             Match opposite = part.match(segment, within);
             FixedBitSet possible = within.clone();
             possible.andNot(opposite.sure());
@@ -77,7 +77,7 @@ interface SearchPredicate {
     /** A condition about which the index knows nothing. */
     record Unindexed(Predicate<Found> filter) implements SearchPredicate {
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) {
             return new Match(within.clone(), within.clone());
         }
 
@@ -90,7 +90,7 @@ interface SearchPredicate {
     /** Excludes the records that the index knows to fail a condition, and lets all others pass. */
     record Hint(SearchPredicate part) implements SearchPredicate {
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             return new Match(part.match(segment, within).possible(), segment.none());
         }
 
@@ -103,7 +103,7 @@ interface SearchPredicate {
     /** A condition on the labels of the stream. */
     record Labels(Predicate<SortedMap<String, String>> filter) implements SearchPredicate {
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             return new Match(
                     segment.withValue(
                             LuceneDocumentBuilder.STREAM,
@@ -133,7 +133,7 @@ interface SearchPredicate {
         }
 
         @Override
-        public Match match(SegmentSearcher segment, FixedBitSet within) throws IOException {
+        public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             boolean passesWithout = filter.test("");
             FixedBitSet found = only == null
                     ? segment.withValue(field, passesWithout ? filter.negate() : filter, within)
@@ -147,7 +147,8 @@ interface SearchPredicate {
         }
 
         /** The documents that can have a value which is not indexed. */
-        static FixedBitSet unindexed(SegmentSearcher segment, String field, FixedBitSet within) throws IOException {
+        static FixedBitSet unindexed(LuceneSegmentSearcher segment, String field, FixedBitSet within)
+                throws IOException {
             FixedBitSet found = segment.withKey(field, "", within);
             if (field.startsWith(ListQuerySchema.ATTRIBUTES)) {
                 found.or(segment.withKey(LuceneDocumentBuilder.MORE_ATTRIBUTES, "", within));

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class TimeOrderedHitIterator {
     private static final int BLOCK_DOCUMENTS = 4096;
 
-    record Next(IndexSearch.Part part, int document, SearchHit hit) {}
+    record Next(LogIndexSearch.Part part, int document, SearchHit hit) {}
 
     /** A part of a segment, with its next document. */
     private static final class Block {
-        final IndexSearch.Part part;
+        final LogIndexSearch.Part part;
         private final int start;
         private final int end;
         /** Until the block is examined, a hit that is before all its documents. */
@@ -34,7 +34,7 @@ final class TimeOrderedHitIterator {
 
         private int next;
 
-        private Block(IndexSearch.Part part, int start, int end, SearchHit hit) {
+        private Block(LogIndexSearch.Part part, int start, int end, SearchHit hit) {
             this.part = part;
             this.start = start;
             this.end = end;
@@ -52,12 +52,12 @@ final class TimeOrderedHitIterator {
     private final @Nullable SearchHit after;
     private final Queue<Block> blocks;
 
-    TimeOrderedHitIterator(List<IndexSearch.Part> parts, boolean newestFirst, @Nullable SearchHit after)
+    TimeOrderedHitIterator(List<LogIndexSearch.Part> parts, boolean newestFirst, @Nullable SearchHit after)
             throws IOException {
         this.order = newestFirst ? SearchHit.ASCENDING.reversed() : SearchHit.ASCENDING;
         this.after = after;
         blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
-        for (IndexSearch.Part part : parts) {
+        for (LogIndexSearch.Part part : parts) {
             DocValuesSkipper times = part.segment.reader.getDocValuesSkipper(LuceneDocumentBuilder.TIME);
             for (int start = 0, end; start < part.segment.reader.maxDoc(); start = end) {
                 if (start > times.maxDocID(0)) {
@@ -101,10 +101,11 @@ final class TimeOrderedHitIterator {
         NumericDocValues times = block.part.segment.numbers(LuceneDocumentBuilder.TIME);
         NumericDocValues places = block.part.segment.numbers(LuceneDocumentBuilder.PLACE);
         List<Candidate> all = new ArrayList<>();
-        for (int at = SegmentSearcher.next(possible, block.start);
+        for (int at = LuceneSegmentSearcher.next(possible, block.start);
                 at < block.end;
-                at = SegmentSearcher.next(possible, at + 1)) {
-            SearchHit hit = new SearchHit(SegmentSearcher.number(times, at), SegmentSearcher.number(places, at));
+                at = LuceneSegmentSearcher.next(possible, at + 1)) {
+            SearchHit hit =
+                    new SearchHit(LuceneSegmentSearcher.number(times, at), LuceneSegmentSearcher.number(places, at));
             if (isAhead(hit)) {
                 all.add(new Candidate(hit, at));
             }
@@ -120,8 +121,10 @@ final class TimeOrderedHitIterator {
     private void enqueue(Block block) throws IOException {
         if (block.next < Objects.requireNonNull(block.sorted).length) {
             block.hit = new SearchHit(
-                    SegmentSearcher.number(block.part.segment.numbers(LuceneDocumentBuilder.TIME), block.document()),
-                    SegmentSearcher.number(block.part.segment.numbers(LuceneDocumentBuilder.PLACE), block.document()));
+                    LuceneSegmentSearcher.number(
+                            block.part.segment.numbers(LuceneDocumentBuilder.TIME), block.document()),
+                    LuceneSegmentSearcher.number(
+                            block.part.segment.numbers(LuceneDocumentBuilder.PLACE), block.document()));
             blocks.add(block);
         }
     }

@@ -17,10 +17,10 @@ record GoTemplate(List<Term> terms) {
     }
 
     /** A template's evaluation scope. The variable "." is set inside {@code with}. */
-    record Scope(PipelineEntry entry, Map<String, Object> variables) {}
+    record Scope(LogQlPipelineLine entry, Map<String, Object> variables) {}
 
     /** Empty if the template fails; the entry then has the error. */
-    Optional<String> render(PipelineEntry entry) {
+    Optional<String> render(LogQlPipelineLine entry) {
         try {
             return Optional.of(text(new Scope(entry, new HashMap<>())));
         } catch (IllegalArgumentException failed) {

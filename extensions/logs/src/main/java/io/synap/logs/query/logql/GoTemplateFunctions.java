@@ -186,12 +186,12 @@ final class GoTemplateFunctions {
     private static void defineTexts() {
         define("lower ToLower", 1, in -> in.text(0).toLowerCase(Locale.ROOT));
         define("upper ToUpper", 1, in -> in.text(0).toUpperCase(Locale.ROOT));
-        define("title", 1, in -> TemplateStringFunctions.title(in.text(0)));
-        define("replace", 3, in -> TemplateStringFunctions.replace(in.text(2), in.text(0), in.text(1), -1));
-        define("Replace", 4, in -> TemplateStringFunctions.replace(in.text(0), in.text(1), in.text(2), in.whole(3)));
-        define("repeat", 2, in -> TemplateStringFunctions.repeat(in.text(1), in.whole(0)));
-        define("indent", 2, in -> TemplateStringFunctions.indent(in.text(1), in.whole(0)));
-        define("nindent", 2, in -> "\n" + TemplateStringFunctions.indent(in.text(1), in.whole(0)));
+        define("title", 1, in -> GoTemplateStringFunctions.title(in.text(0)));
+        define("replace", 3, in -> GoTemplateStringFunctions.replace(in.text(2), in.text(0), in.text(1), -1));
+        define("Replace", 4, in -> GoTemplateStringFunctions.replace(in.text(0), in.text(1), in.text(2), in.whole(3)));
+        define("repeat", 2, in -> GoTemplateStringFunctions.repeat(in.text(1), in.whole(0)));
+        define("indent", 2, in -> GoTemplateStringFunctions.indent(in.text(1), in.whole(0)));
+        define("nindent", 2, in -> "\n" + GoTemplateStringFunctions.indent(in.text(1), in.whole(0)));
         define(
                 "printf",
                 1,
@@ -233,38 +233,38 @@ final class GoTemplateFunctions {
 
     private static void defineCuts() {
         define("trim TrimSpace", 1, in -> in.text(0).strip());
-        define("trimAll", 2, in -> TemplateStringFunctions.trim(in.text(1), in.text(0), true, true));
-        define("Trim", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), true, true));
-        define("TrimLeft", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), true, false));
-        define("TrimRight", 2, in -> TemplateStringFunctions.trim(in.text(0), in.text(1), false, true));
-        define("trimPrefix", 2, in -> TemplateStringFunctions.withoutPrefix(in.text(1), in.text(0)));
-        define("TrimPrefix", 2, in -> TemplateStringFunctions.withoutPrefix(in.text(0), in.text(1)));
-        define("trimSuffix", 2, in -> TemplateStringFunctions.withoutSuffix(in.text(1), in.text(0)));
-        define("TrimSuffix", 2, in -> TemplateStringFunctions.withoutSuffix(in.text(0), in.text(1)));
+        define("trimAll", 2, in -> GoTemplateStringFunctions.trim(in.text(1), in.text(0), true, true));
+        define("Trim", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), true, true));
+        define("TrimLeft", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), true, false));
+        define("TrimRight", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), false, true));
+        define("trimPrefix", 2, in -> GoTemplateStringFunctions.withoutPrefix(in.text(1), in.text(0)));
+        define("TrimPrefix", 2, in -> GoTemplateStringFunctions.withoutPrefix(in.text(0), in.text(1)));
+        define("trimSuffix", 2, in -> GoTemplateStringFunctions.withoutSuffix(in.text(1), in.text(0)));
+        define("TrimSuffix", 2, in -> GoTemplateStringFunctions.withoutSuffix(in.text(0), in.text(1)));
         define(
                 "trunc",
                 2,
                 in -> in.whole(0) < 0
-                        ? TemplateStringFunctions.last(in.text(1), -in.whole(0))
-                        : TemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
+                        ? GoTemplateStringFunctions.last(in.text(1), -in.whole(0))
+                        : GoTemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
         define(
                 "substr",
                 3,
-                in -> TemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
+                in -> GoTemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
         define(
                 "alignLeft",
                 2,
                 in -> in.whole(0) < 0
                         ? in.text(1)
-                        : TemplateStringFunctions.padded(
-                                TemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
+                        : GoTemplateStringFunctions.padded(
+                                GoTemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
         define(
                 "alignRight",
                 2,
                 in -> in.whole(0) < 0
                         ? in.text(1)
-                        : TemplateStringFunctions.padded(
-                                TemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
+                        : GoTemplateStringFunctions.padded(
+                                GoTemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
     }
 
     private static void defineLogic() {

@@ -155,7 +155,7 @@ final class GoValueFormatter {
         } else if ((verb == 'd' || verb == 'x') && value instanceof Long number) {
             text = Long.toString(number, verb == 'd' ? 10 : 16);
         } else if ("svqt".indexOf(verb) >= 0) {
-            text = precision < 0 ? text(value) : TemplateStringFunctions.part(text(value), 0, precision);
+            text = precision < 0 ? text(value) : GoTemplateStringFunctions.part(text(value), 0, precision);
             text = verb == 'q' ? GoStringLiterals.write(text) : text;
         } else {
             throw new IllegalArgumentException(
@@ -163,15 +163,16 @@ final class GoValueFormatter {
         }
         text = value instanceof Number && head.contains("+") && !text.startsWith("-") ? "+" + text : text;
         if (!digits.startsWith("0") || head.contains("-")) {
-            return TemplateStringFunctions.padded(text, width, head.contains("-"), " ");
+            return GoTemplateStringFunctions.padded(text, width, head.contains("-"), " ");
         }
         int sign = value instanceof Number && (text.startsWith("-") || text.startsWith("+")) ? 1 : 0;
-        return text.substring(0, sign) + TemplateStringFunctions.padded(text.substring(sign), width - sign, false, "0");
+        return text.substring(0, sign)
+                + GoTemplateStringFunctions.padded(text.substring(sign), width - sign, false, "0");
     }
 
     private static String number(double value) {
         if (!Double.isFinite(value) || value == 0 || (Math.abs(value) >= 1e-4 && Math.abs(value) < 1e6)) {
-            return MetricQueryResult.text(value);
+            return LogQlMetricResult.text(value);
         }
         return String.format(
                 Locale.ROOT,

@@ -26,12 +26,12 @@ final class JsonParserStages {
     private JsonParserStages() {}
 
     /** Makes a label of every string, number and boolean outside of arrays. */
-    static void flatten(PipelineEntry entry) {
+    static void flatten(LogQlPipelineLine entry) {
         read(entry, false, json -> flatten(json, "", entry));
     }
 
     /** Makes labels of the strings of an object, and takes its field {@code _entry} as the line. */
-    static void unpack(PipelineEntry entry) {
+    static void unpack(LogQlPipelineLine entry) {
         if (entry.text().isEmpty()) {
             return;
         }
@@ -52,7 +52,7 @@ final class JsonParserStages {
     }
 
     /** Makes a label of the value at a path. An object or an array stays JSON; a missing value is empty. */
-    static void select(PipelineEntry entry, String name, List<Object> path) {
+    static void select(LogQlPipelineLine entry, String name, List<Object> path) {
         String text = entry.text();
         if (text.isEmpty()) {
             return;
@@ -125,7 +125,7 @@ final class JsonParserStages {
         return false;
     }
 
-    private static void flatten(JsonParser json, String prefix, PipelineEntry entry) throws IOException {
+    private static void flatten(JsonParser json, String prefix, LogQlPipelineLine entry) throws IOException {
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
             String key =
                     prefix.isEmpty() ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
@@ -141,7 +141,7 @@ final class JsonParserStages {
         }
     }
 
-    private static void read(PipelineEntry entry, boolean takesArray, Reading reading) {
+    private static void read(LogQlPipelineLine entry, boolean takesArray, Reading reading) {
         String text = entry.text().stripLeading();
         if (!text.startsWith("{") && !(takesArray && text.startsWith("["))) {
             entry.fail(ERROR, "the line is not a JSON object");

@@ -15,22 +15,22 @@ final class LabelFilterParser {
         this.tokens = tokens;
     }
 
-    static PipelineStage parse(LogQlTokenStream tokens) {
+    static LogQlStage parse(LogQlTokenStream tokens) {
         LabelFilterParser parser = new LabelFilterParser(tokens);
-        Predicate<PipelineEntry> filter = parser.anyOf();
-        return new PipelineStage(PipelineStage.Kind.ONLY_LABELS, parser.names, filter);
+        Predicate<LogQlPipelineLine> filter = parser.anyOf();
+        return new LogQlStage(LogQlStage.Kind.ONLY_LABELS, parser.names, filter);
     }
 
-    private Predicate<PipelineEntry> anyOf() {
-        Predicate<PipelineEntry> filter = allOf();
+    private Predicate<LogQlPipelineLine> anyOf() {
+        Predicate<LogQlPipelineLine> filter = allOf();
         while (tokens.accept("or")) {
             filter = filter.or(allOf());
         }
         return filter;
     }
 
-    private Predicate<PipelineEntry> allOf() {
-        Predicate<PipelineEntry> filter = sequence();
+    private Predicate<LogQlPipelineLine> allOf() {
+        Predicate<LogQlPipelineLine> filter = sequence();
         while (tokens.accept("and")) {
             filter = filter.and(sequence());
         }
@@ -38,16 +38,16 @@ final class LabelFilterParser {
     }
 
     /** A comma or a blank means "and". As in Loki, it takes all that follows: {@code a, b or c} is {@code a and (b or c)}. */
-    private Predicate<PipelineEntry> sequence() {
+    private Predicate<LogQlPipelineLine> sequence() {
         tokens.countPart();
-        Predicate<PipelineEntry> filter = tokens.is("(") ? tokens.inParentheses(this::anyOf) : comparison();
+        Predicate<LogQlPipelineLine> filter = tokens.is("(") ? tokens.inParentheses(this::anyOf) : comparison();
         boolean goesOn = tokens.accept(",")
                 || tokens.is("(")
                 || (tokens.is(Kind.IDENTIFIER) && !tokens.is("and", "or", "unless", "offset"));
         return goesOn ? filter.and(anyOf()) : filter;
     }
 
-    private Predicate<PipelineEntry> comparison() {
+    private Predicate<LogQlPipelineLine> comparison() {
         String name = tokens.identifier();
         names.add(name);
         if (tokens.is("=~", "!~") || (tokens.is("=", "!=") && tokens.peek(1).kind() == Kind.STRING)) {
@@ -85,7 +85,7 @@ final class LabelFilterParser {
     }
 
     /** A line without the label is dropped. One whose label cannot be read stays, with an error. */
-    private static Predicate<PipelineEntry> compare(
+    private static Predicate<LogQlPipelineLine> compare(
             String name, ToDoubleFunction<String> reader, LogQlOperator operator, double limit) {
         return entry -> {
             String value = entry.find(name);

@@ -23,7 +23,7 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
         return group;
     }
 
-    SortedMap<String, String> of(PipelineEntry entry) {
+    SortedMap<String, String> of(LogQlPipelineLine entry) {
         if (isWithout) {
             return of(entry.line().labels());
         }
@@ -37,7 +37,7 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
         return group;
     }
 
-    Map<SortedMap<String, String>, List<MetricSeries>> split(List<MetricSeries> series) {
+    Map<SortedMap<String, String>, List<LogQlSeries>> split(List<LogQlSeries> series) {
         return series.stream()
                 .collect(Collectors.groupingBy(each -> of(each.labels()), LinkedHashMap::new, Collectors.toList()));
     }

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /** A selector with the stages that follow it. Immutable. */
 public final class LogQlPipeline {
     private final LogStreamSelector selector;
-    private final List<PipelineStage> stages;
+    private final List<LogQlStage> stages;
 
-    LogQlPipeline(LogStreamSelector selector, List<PipelineStage> stages) {
+    LogQlPipeline(LogStreamSelector selector, List<LogQlStage> stages) {
         this.selector = selector;
         this.stages = List.copyOf(stages);
     }
@@ -26,25 +26,25 @@ public final class LogQlPipeline {
     }
 
     /** The scan for this pipeline. */
-    public LogLineSource.Scan scan(long fromNanos, long toNanos) {
+    public LogQlLineSource.Scan scan(long fromNanos, long toNanos) {
         List<String> substrings = stages.stream()
-                .takeWhile(stage -> stage.kind() != PipelineStage.Kind.CHANGES_TEXT)
-                .filter(stage -> stage.kind() == PipelineStage.Kind.FILTERS_TEXT)
+                .takeWhile(stage -> stage.kind() != LogQlStage.Kind.CHANGES_TEXT)
+                .filter(stage -> stage.kind() == LogQlStage.Kind.FILTERS_TEXT)
                 .flatMap(stage -> stage.needs().stream())
                 .toList();
-        return new LogLineSource.Scan(selector, fromNanos, toNanos, substrings);
+        return new LogQlLineSource.Scan(selector, fromNanos, toNanos, substrings);
     }
 
     /** Runs the stages on a line of a stream that the {@link #selector} accepts. Returns null if they drop it. */
     public @Nullable LabeledLogLine apply(LabeledLogLine line) {
-        PipelineEntry entry = process(line);
+        LogQlPipelineLine entry = process(line);
         return entry == null ? null : entry.line();
     }
 
     @Nullable
-    PipelineEntry process(LabeledLogLine line) {
-        PipelineEntry entry = new PipelineEntry(line);
-        for (PipelineStage stage : stages) {
+    LogQlPipelineLine process(LabeledLogLine line) {
+        LogQlPipelineLine entry = new LogQlPipelineLine(line);
+        for (LogQlStage stage : stages) {
             if (!stage.passes().test(entry)) {
                 return null;
             }
@@ -54,7 +54,7 @@ public final class LogQlPipeline {
 
     /** The labels that the stages depend on; empty if they need the text. */
     Optional<Set<String>> labelsRead() {
-        return stages.stream().allMatch(stage -> stage.kind() == PipelineStage.Kind.ONLY_LABELS)
+        return stages.stream().allMatch(stage -> stage.kind() == LogQlStage.Kind.ONLY_LABELS)
                 ? Optional.of(
                         stages.stream().flatMap(stage -> stage.needs().stream()).collect(Collectors.toSet()))
                 : Optional.empty();
@@ -62,10 +62,10 @@ public final class LogQlPipeline {
 
     /** For a query that keeps no label. As in Loki, parsers that nothing depends on do not run, and so cannot fail. */
     LogQlPipeline withoutUnusedParsers() {
-        List<PipelineStage> others = stages.stream()
-                .filter(stage -> stage.kind() != PipelineStage.Kind.PARSES)
+        List<LogQlStage> others = stages.stream()
+                .filter(stage -> stage.kind() != LogQlStage.Kind.PARSES)
                 .toList();
-        return others.stream().allMatch(stage -> stage.kind() == PipelineStage.Kind.FILTERS_TEXT)
+        return others.stream().allMatch(stage -> stage.kind() == LogQlStage.Kind.FILTERS_TEXT)
                 ? new LogQlPipeline(selector, others)
                 : this;
     }

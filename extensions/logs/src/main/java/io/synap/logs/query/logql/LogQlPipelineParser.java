@@ -4,7 +4,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.synap.extension.text.BoundedRegexCompiler;
 import io.synap.logs.query.logql.LogQlLexer.Token;
-import io.synap.logs.query.logql.PipelineStage.Kind;
+import io.synap.logs.query.logql.LogQlStage.Kind;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ final class LogQlPipelineParser {
 
     private final LogQlTokenStream tokens;
     private final LogStreamSelector selector;
-    private final List<PipelineStage> stages = new ArrayList<>();
+    private final List<LogQlStage> stages = new ArrayList<>();
 
     /** Reads the selector. */
     LogQlPipelineParser(LogQlTokenStream tokens) {
@@ -110,19 +110,19 @@ final class LogQlPipelineParser {
         if (!needs.contains("")) {
             Predicate<String> any = tests.stream().reduce(Predicate::or).orElseThrow();
             boolean keeps = operator.startsWith("|");
-            stages.add(new PipelineStage(Kind.FILTERS_TEXT, needs, entry -> any.test(entry.text()) == keeps));
+            stages.add(new LogQlStage(Kind.FILTERS_TEXT, needs, entry -> any.test(entry.text()) == keeps));
         }
     }
 
     private Predicate<String> lineTest(char kind, String text) {
         return switch (kind) {
             case '~' -> tokens.regexes().part(text);
-            case '>' -> LinePattern.parse(text, true)::matches;
+            case '>' -> LogQlLinePattern.parse(text, true)::matches;
             default -> line -> line.contains(text);
         };
     }
 
-    private PipelineStage stage() {
+    private LogQlStage stage() {
         if (!tokens.is(
                 "json",
                 "logfmt",
@@ -142,15 +142,15 @@ final class LogQlPipelineParser {
         String name = tokens.word(0);
         tokens.take();
         return switch (name) {
-            case "json" -> PipelineStage.of(Kind.PARSES, List.of(), json());
-            case "logfmt" -> PipelineStage.of(Kind.PARSES, List.of(), logfmt()::extract);
+            case "json" -> LogQlStage.of(Kind.PARSES, List.of(), json());
+            case "logfmt" -> LogQlStage.of(Kind.PARSES, List.of(), logfmt()::extract);
             case "pattern" ->
-                PipelineStage.of(
-                        Kind.PARSES, List.of(), argument(tokens, text -> LinePattern.parse(text, false))::extract);
-            case "regexp" -> PipelineStage.of(Kind.PARSES, List.of(), argument(tokens, this::regexp));
-            case "unpack" -> PipelineStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
+                LogQlStage.of(
+                        Kind.PARSES, List.of(), argument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
+            case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), argument(tokens, this::regexp));
+            case "unpack" -> LogQlStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->
-                PipelineStage.of(
+                LogQlStage.of(
                         Kind.CHANGES_TEXT,
                         List.of(),
                         entry -> entry.text(COLOR.matcher(entry.text()).replaceAll("")));
@@ -160,7 +160,7 @@ final class LogQlPipelineParser {
         };
     }
 
-    private Consumer<PipelineEntry> json() {
+    private Consumer<LogQlPipelineLine> json() {
         Map<String, List<Object>> paths = extractions(JsonParserStages::path);
         return paths.isEmpty()
                 ? JsonParserStages::flatten
@@ -190,7 +190,7 @@ final class LogQlPipelineParser {
         return extractions;
     }
 
-    private Consumer<PipelineEntry> regexp(String regex) {
+    private Consumer<LogQlPipelineLine> regexp(String regex) {
         BoundedRegexCompiler regexes = tokens.regexes();
         Pattern pattern = regexes.compile(regex);
         Map<String, Integer> groups = pattern.namedGroups();
@@ -206,13 +206,13 @@ final class LogQlPipelineParser {
         };
     }
 
-    private PipelineStage lineFormat() {
+    private LogQlStage lineFormat() {
         GoTemplate template = template();
-        return PipelineStage.of(
+        return LogQlStage.of(
                 Kind.CHANGES_TEXT, List.of(), entry -> template.render(entry).ifPresent(entry::text));
     }
 
-    private PipelineStage labelFormat() {
+    private LogQlStage labelFormat() {
         Map<String, GoTemplate> templates = new LinkedHashMap<>();
         Map<String, String> renames = new LinkedHashMap<>();
         do {
@@ -233,14 +233,14 @@ final class LogQlPipelineParser {
                 templates.put(name, template());
             }
         } while (tokens.accept(","));
-        return PipelineStage.of(Kind.FORMATS_LABELS, List.of(), entry -> entry.format(templates, renames));
+        return LogQlStage.of(Kind.FORMATS_LABELS, List.of(), entry -> entry.format(templates, renames));
     }
 
     private GoTemplate template() {
         return argument(tokens, text -> GoTemplateParser.parse(text, tokens.regexes()));
     }
 
-    private PipelineStage dropOrKeep(boolean keeps) {
+    private LogQlStage dropOrKeep(boolean keeps) {
         List<LabelMatcher> matchers = tokens.list(() -> {
             tokens.countPart();
             String name = tokens.identifier();
@@ -248,7 +248,7 @@ final class LogQlPipelineParser {
                     ? LabelMatcher.parse(name, tokens)
                     : new LabelMatcher(name, "", "", _ -> true);
         });
-        return PipelineStage.of(Kind.ONLY_LABELS, List.of(), entry -> {
+        return LogQlStage.of(Kind.ONLY_LABELS, List.of(), entry -> {
             Set<String> named = new HashSet<>();
             for (LabelMatcher matcher : matchers) {
                 if (matcher.accepts().test(entry.get(matcher.name()))) {

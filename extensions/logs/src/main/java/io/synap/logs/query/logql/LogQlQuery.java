@@ -23,10 +23,10 @@ public final class LogQlQuery {
     /** The same for its lines. */
     private static final long LINES_BYTES_MAX = 16 << 20;
 
-    private final @Nullable MetricExpression metric;
+    private final @Nullable LogQlMetricExpression metric;
     private final List<LogQlPipeline> pipelines;
 
-    private LogQlQuery(@Nullable MetricExpression metric, List<LogQlPipeline> pipelines) {
+    private LogQlQuery(@Nullable LogQlMetricExpression metric, List<LogQlPipeline> pipelines) {
         this.metric = metric;
         this.pipelines = List.copyOf(pipelines);
     }
@@ -38,7 +38,7 @@ public final class LogQlQuery {
         if (tokens.startsLogQuery()) {
             query = new LogQlQuery(null, List.of(LogQlPipelineParser.logQuery(tokens)));
         } else {
-            MetricQueryParser parser = new MetricQueryParser(tokens);
+            LogQlMetricParser parser = new LogQlMetricParser(tokens);
             query = new LogQlQuery(parser.expression(), parser.pipelines());
         }
         tokens.expectEnd();
@@ -70,16 +70,16 @@ public final class LogQlQuery {
      * @param limit the most lines
      */
     public LogQueryResult logs(
-            LogLineSource lines, long fromNanos, long toNanos, LogLineSource.Order order, int limit) {
+            LogQlLineSource lines, long fromNanos, long toNanos, LogQlLineSource.Order order, int limit) {
         return logs(lines, fromNanos, toNanos, order, limit, 0);
     }
 
     /** @param intervalNanos the least distance between two lines of the result */
     public LogQueryResult logs(
-            LogLineSource lines,
+            LogQlLineSource lines,
             long fromNanos,
             long toNanos,
-            LogLineSource.Order order,
+            LogQlLineSource.Order order,
             int limit,
             long intervalNanos) {
         LogQlPipeline pipeline = pipeline();
@@ -118,23 +118,24 @@ public final class LogQlQuery {
     }
 
     /** Runs a metric query: over a range with {@link QueryTimeSteps#of}, or for an instant with {@link QueryTimeSteps#at}. */
-    public MetricQueryResult metrics(LogLineSource lines, QueryTimeSteps steps) {
+    public LogQlMetricResult metrics(LogQlLineSource lines, QueryTimeSteps steps) {
         if (metric == null) {
             throw refusal(
                     "a metric query is needed here, such as count_over_time({service_name=\"api\"}[5m]), but this is a"
                             + " log query");
         }
-        MetricQueryContext evaluation = new MetricQueryContext(lines, steps);
-        List<MetricSeries> series = new ArrayList<>(metric.evaluate(evaluation));
-        series.removeIf(MetricSeries::isEmpty);
+        LogQlMetricContext evaluation = new LogQlMetricContext(lines, steps);
+        List<LogQlSeries> series = new ArrayList<>(metric.evaluate(evaluation));
+        series.removeIf(LogQlSeries::isEmpty);
         if (series.size() > SERIES_MAX) {
             throw refusal("maximum number of series (" + SERIES_MAX
                     + ") reached for a single query; group by fewer labels, or use topk");
         }
         if (steps.count() > 1 || !metric.isSorted()) {
-            series.sort(Comparator.comparing(MetricSeries::labels, LabelSets.ORDER));
+            series.sort(Comparator.comparing(LogQlSeries::labels, LabelSets.ORDER));
         }
-        return new MetricQueryResult(series, steps, metric instanceof MetricExpression.Scalar, evaluation.isPartial());
+        return new LogQlMetricResult(
+                series, steps, metric instanceof LogQlMetricExpression.Scalar, evaluation.isPartial());
     }
 
     static SynapException refusal(String message) {

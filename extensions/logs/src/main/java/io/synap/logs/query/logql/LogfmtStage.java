@@ -20,7 +20,7 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
         return key.startsWith("\"") && GoStringLiterals.end(key, 0) == key.length() ? GoStringLiterals.read(key) : key;
     }
 
-    void extract(PipelineEntry entry) {
+    void extract(LogQlPipelineLine entry) {
         wanted.keySet().forEach(name -> entry.set(entry.freeName(name), ""));
         String text = entry.text();
         int next = 0;
@@ -35,7 +35,7 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     }
 
     /** Returns the end of the pair, negated if the pair is malformed. */
-    private int pair(PipelineEntry entry, int start) {
+    private int pair(LogQlPipelineLine entry, int start) {
         String text = entry.text();
         int keyEnd = wordEnd(text, start);
         int end = keyEnd;
@@ -62,7 +62,7 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
         return end;
     }
 
-    private void add(PipelineEntry entry, String key, String value) {
+    private void add(LogQlPipelineLine entry, String key, String value) {
         String name = LabelSets.name(key);
         if (wanted.isEmpty() && (keepsEmpty || !value.isEmpty())) {
             entry.extract(name, value);

@@ -16,8 +16,8 @@ import java.util.SortedMap;
  *
  * @param share the first argument of {@code quantile_over_time}
  */
-record RangeAggregation(RangeFunction function, double share, LogRange range, LabelGrouping grouping)
-        implements MetricExpression {
+record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange range, LabelGrouping grouping)
+        implements LogQlMetricExpression {
     /** With more counts than this for each stream, the lines are read. */
     private static final int COUNTS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
@@ -25,7 +25,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
      * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
      * cost no memory.
      */
-    Optional<MetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
+    Optional<LogQlMetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
         boolean isSame = outer == function.fold
                 && (outer == SampleAggregate.Fold.SUM
                         || outer == SampleAggregate.Fold.MIN
@@ -34,7 +34,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
             return Optional.empty();
         }
         if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
-            LogRange bare = new LogRange(
+            LogQlRange bare = new LogQlRange(
                     range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
             return Optional.of(new RangeAggregation(function, share, bare, groups));
         }
@@ -45,26 +45,26 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
     }
 
     @Override
-    public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+    public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
         Map<SortedMap<String, String>, RangeWindowSamples> groups = new LinkedHashMap<>();
         QueryTimeSteps steps = evaluation.steps;
-        LogLineSource.Scan scan = range.pipeline()
+        LogQlLineSource.Scan scan = range.pipeline()
                 .scan(
                         steps.startNanos() - range.offsetNanos() - range.rangeNanos() + 1,
                         steps.nanos(steps.count() - 1) - range.offsetNanos() + 1);
-        LogLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
-            PipelineEntry entry =
+        LogQlLineSource.Counter counter = (nanos, stream, metadata, lines, bytes) -> {
+            LogQlPipelineLine entry =
                     lines == 0 ? null : range.pipeline().process(new LabeledLogLine(nanos, "", stream, metadata));
             if (entry != null) {
                 add(evaluation, groups, entry, (double) (function.countsBytes() ? bytes : lines));
             }
         };
-        LogLineSource.Counted counted = count(evaluation, scan, counter);
-        boolean isWhole = counted != LogLineSource.Counted.DECLINED
-                ? counted == LogLineSource.Counted.ALL
+        LogQlLineSource.CountResult counted = count(evaluation, scan, counter);
+        boolean isWhole = counted != LogQlLineSource.CountResult.DECLINED
+                ? counted == LogQlLineSource.CountResult.ALL
                 : evaluation.lines.read(
                         scan,
-                        function.needsOrder() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.ANY,
+                        function.needsOrder() ? LogQlLineSource.Order.OLDEST_FIRST : LogQlLineSource.Order.ANY,
                         line -> {
                             read(evaluation, groups, line);
                             return true;
@@ -72,14 +72,14 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         if (!isWhole) {
             evaluation.markPartial();
         }
-        List<MetricSeries> series = groups.entrySet().stream()
+        List<LogQlSeries> series = groups.entrySet().stream()
                 .map(group -> result(evaluation.series(group.getKey()), group.getValue()))
                 .toList();
-        return function == RangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
+        return function == LogQlRangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
     }
 
-    private LogLineSource.Counted count(
-            MetricQueryContext evaluation, LogLineSource.Scan scan, LogLineSource.Counter counter) {
+    private LogQlLineSource.CountResult count(
+            LogQlMetricContext evaluation, LogQlLineSource.Scan scan, LogQlLineSource.Counter counter) {
         Optional<Set<String>> read = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
         // Every edge of a window is an edge of these steps.
@@ -92,7 +92,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
                 || range.unwrap() != null
                 || grouping.isWithout()
                 || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNTS_MAX) {
-            return LogLineSource.Counted.DECLINED;
+            return LogQlLineSource.CountResult.DECLINED;
         }
         Set<String> labels = new HashSet<>(read.get());
         labels.addAll(grouping.names());
@@ -106,11 +106,11 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
     }
 
     private void read(
-            MetricQueryContext evaluation,
+            LogQlMetricContext evaluation,
             Map<SortedMap<String, String>, RangeWindowSamples> groups,
             LabeledLogLine line) {
-        PipelineEntry entry = range.pipeline().process(line);
-        LogRange.Unwrap unwrap = range.unwrap();
+        LogQlPipelineLine entry = range.pipeline().process(line);
+        LogQlRange.Unwrap unwrap = range.unwrap();
         if (entry != null && unwrap == null) {
             add(
                     evaluation,
@@ -128,9 +128,9 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
     }
 
     private void add(
-            MetricQueryContext evaluation,
+            LogQlMetricContext evaluation,
             Map<SortedMap<String, String>, RangeWindowSamples> groups,
-            PipelineEntry entry,
+            LogQlPipelineLine entry,
             double value) {
         QueryTimeSteps steps = evaluation.steps;
         long sinceStart = entry.nanos() + range.offsetNanos() - steps.startNanos();
@@ -153,12 +153,12 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         }
     }
 
-    private MetricSeries result(MetricSeries series, RangeWindowSamples windows) {
+    private LogQlSeries result(LogQlSeries series, RangeWindowSamples windows) {
         double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
-        if (function == RangeFunction.QUANTILE_OVER_TIME) {
-            windows.apply(series, values -> RangeFunction.quantile(share, values));
-        } else if (function == RangeFunction.RATE_COUNTER) {
-            windows.apply(series, values -> RangeFunction.increase(values) / divisor);
+        if (function == LogQlRangeFunction.QUANTILE_OVER_TIME) {
+            windows.apply(series, values -> LogQlRangeFunction.quantile(share, values));
+        } else if (function == LogQlRangeFunction.RATE_COUNTER) {
+            windows.apply(series, values -> LogQlRangeFunction.increase(values) / divisor);
         } else {
             windows.fold(series, divisor);
         }
@@ -166,8 +166,8 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
     }
 
     /** A reading that has not come to its end proves no absence. */
-    private List<MetricSeries> absence(MetricQueryContext evaluation, List<MetricSeries> present, boolean isWhole) {
-        MetricSeries absent = evaluation.series(range.pipeline().selector().equalities());
+    private List<LogQlSeries> absence(LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isWhole) {
+        LogQlSeries absent = evaluation.series(range.pipeline().selector().equalities());
         evaluation.forEachStep(step -> {
             if (isWhole && present.stream().noneMatch(series -> series.has(step))) {
                 absent.set(step, 1);
@@ -176,7 +176,7 @@ record RangeAggregation(RangeFunction function, double share, LogRange range, La
         return List.of(absent);
     }
 
-    private static SynapException failure(PipelineEntry entry) {
+    private static SynapException failure(LogQlPipelineLine entry) {
         String error = entry.get(LabelSets.ERROR);
         String labels = LabelSets.text(entry.line().labels());
         return LogQlQuery.refusal(

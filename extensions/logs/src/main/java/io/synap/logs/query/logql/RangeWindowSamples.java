@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 final class RangeWindowSamples {
     private static final int CELL_BYTES = 28;
 
-    private final MetricQueryContext evaluation;
+    private final LogQlMetricContext evaluation;
     private final Fold fold;
     private final SampleAggregate summary;
 
@@ -24,7 +24,7 @@ final class RangeWindowSamples {
 
     private int size;
 
-    RangeWindowSamples(MetricQueryContext evaluation, Fold fold) {
+    RangeWindowSamples(LogQlMetricContext evaluation, Fold fold) {
         this.evaluation = evaluation;
         this.fold = fold;
         summary = new SampleAggregate(fold);
@@ -53,7 +53,7 @@ final class RangeWindowSamples {
      * Sets the result of the fold for every window. It takes constant time for each cell and step: a cell before {@code middle}
      * is overwritten with the summary of the cells from it up to there, and {@code back} is that of the cells after these.
      */
-    void fold(MetricSeries series, double divisor) {
+    void fold(LogQlSeries series, double divisor) {
         SampleAggregate back = new SampleAggregate(fold);
         int first = 0;
         int middle = 0;
@@ -84,7 +84,7 @@ final class RangeWindowSamples {
     }
 
     /** Sets the result of a function of the appended samples for every window. */
-    void apply(MetricSeries series, ToDoubleFunction<double[]> function) {
+    void apply(LogQlSeries series, ToDoubleFunction<double[]> function) {
         int first = 0;
         int end = 0;
         for (int step = 0; step < evaluation.steps.count(); step++) {

@@ -5,17 +5,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /** An aggregation over series at each step, such as {@code sum by (level) (…)}. */
-record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, MetricExpression inner)
-        implements MetricExpression {
+record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQlMetricExpression inner)
+        implements LogQlMetricExpression {
     @Override
-    public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
-        List<MetricSeries> results = new ArrayList<>();
+    public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
+        List<LogQlSeries> results = new ArrayList<>();
         SampleAggregate summary = new SampleAggregate(fold);
         grouping.split(inner.evaluate(evaluation)).forEach((labels, members) -> {
-            MetricSeries result = evaluation.series(labels);
+            LogQlSeries result = evaluation.series(labels);
             evaluation.forEachStep(step -> {
                 summary.set(0, 0, 0);
-                for (MetricSeries member : members) {
+                for (LogQlSeries member : members) {
                     summary.add(member.has(step) ? 1 : 0, member.value(step), 0);
                 }
                 if (summary.count > 0) {
@@ -28,19 +28,19 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, Metr
     }
 
     /** NaN is last in both directions. The labels decide between equal values. */
-    private static Comparator<MetricSeries> byValue(int step, boolean isDescending) {
-        return Comparator.<MetricSeries>comparingDouble(
+    private static Comparator<LogQlSeries> byValue(int step, boolean isDescending) {
+        return Comparator.<LogQlSeries>comparingDouble(
                         series -> isDescending ? -series.value(step) : series.value(step))
-                .thenComparing(MetricSeries::labels, LabelSets.ORDER);
+                .thenComparing(LogQlSeries::labels, LabelSets.ORDER);
     }
 
     /** {@code topk} and {@code bottomk}: they choose at each step, and keep all labels. */
-    record Top(int count, boolean isDescending, LabelGrouping grouping, MetricExpression inner)
-            implements MetricExpression {
+    record Top(int count, boolean isDescending, LabelGrouping grouping, LogQlMetricExpression inner)
+            implements LogQlMetricExpression {
         @Override
-        public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
-            List<MetricSeries> all = inner.evaluate(evaluation);
-            for (List<MetricSeries> members : grouping.split(all).values()) {
+        public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
+            List<LogQlSeries> all = inner.evaluate(evaluation);
+            for (List<LogQlSeries> members : grouping.split(all).values()) {
                 evaluation.forEachStep(step -> {
                     evaluation.visit(members.size());
                     members.stream()
@@ -55,9 +55,9 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, Metr
     }
 
     /** {@code sort} and {@code sort_desc}, which affect only an instant query. */
-    record Sort(boolean isDescending, MetricExpression inner) implements MetricExpression {
+    record Sort(boolean isDescending, LogQlMetricExpression inner) implements LogQlMetricExpression {
         @Override
-        public List<MetricSeries> evaluate(MetricQueryContext evaluation) {
+        public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
             return inner.evaluate(evaluation).stream()
                     .sorted(byValue(0, isDescending))
                     .toList();

@@ -8,7 +8,7 @@ import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.LokiDescriptors;
 import io.synap.logs.mining.pattern.StoredPatternReader;
-import io.synap.logs.query.index.LogIndex;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.SynapException;
@@ -35,9 +35,9 @@ public final class LokiApi {
     }
 
     private final LogProjectStore store;
-    private final LogIndex index;
+    private final LogSearchIndex index;
 
-    public LokiApi(LogProjectStore store, LogIndex index) {
+    public LokiApi(LogProjectStore store, LogSearchIndex index) {
         this.store = store;
         this.index = index;
     }
@@ -77,7 +77,7 @@ public final class LokiApi {
         var _ = store.rooms(LogProjectStore.checkId("project", project));
         LokiParameters parameters = LokiParameters.of(request, store.clock().instant());
         try (LokiResponseBuffer answer = new LokiResponseBuffer(request.heap())) {
-            IndexedLineSource lines = new IndexedLineSource(
+            IndexedLogQlSource lines = new IndexedLogQlSource(
                     store, index, project, store.settings().index().searchTimeMax(), answer::reserve);
             // It is not closed, because that would write again after a refusal. It holds only heap.
             JsonGenerator out = SnakeCaseJson.MAPPER.createGenerator(answer);

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.logql.LabelSets;
 import io.synap.logs.query.logql.LabeledLogLine;
-import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlLineSource;
 import io.synap.logs.query.logql.LogQlPipeline;
 import io.synap.logs.query.logql.LogQlQuery;
 import java.io.IOException;
@@ -110,14 +110,17 @@ final class LokiDetectedFields {
         LokiParameters parameters = call.parameters();
         LogQlPipeline pipeline = LogQlQuery.parse(parameters.required("query")).pipeline();
         call.lines()
-                .read(pipeline.scan(parameters.start(), parameters.end()), LogLineSource.Order.NEWEST_FIRST, stored -> {
-                    LabeledLogLine line = pipeline.apply(stored);
-                    if (line != null) {
-                        linesLeft--;
-                        add(line);
-                    }
-                    return linesLeft > 0 && heldBytes < HELD_BYTES_MAX;
-                });
+                .read(
+                        pipeline.scan(parameters.start(), parameters.end()),
+                        LogQlLineSource.Order.NEWEST_FIRST,
+                        stored -> {
+                            LabeledLogLine line = pipeline.apply(stored);
+                            if (line != null) {
+                                linesLeft--;
+                                add(line);
+                            }
+                            return linesLeft > 0 && heldBytes < HELD_BYTES_MAX;
+                        });
         if (heldBytes >= HELD_BYTES_MAX) {
             call.lines().markPartial();
         }

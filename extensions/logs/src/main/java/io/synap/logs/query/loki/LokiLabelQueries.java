@@ -2,7 +2,7 @@ package io.synap.logs.query.loki;
 
 import io.synap.logs.query.logql.LabelSets;
 import io.synap.logs.query.logql.LogStreamSelector;
-import io.synap.logs.query.loki.IndexedLineSource.LogStream;
+import io.synap.logs.query.loki.IndexedLogQlSource.LogStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;

@@ -3,11 +3,11 @@ package io.synap.logs.query.loki;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.query.logql.LabeledLogLine;
-import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlLineSource;
+import io.synap.logs.query.logql.LogQlMetricResult;
 import io.synap.logs.query.logql.LogQlQuery;
+import io.synap.logs.query.logql.LogQlSeries;
 import io.synap.logs.query.logql.LogQueryResult;
-import io.synap.logs.query.logql.MetricQueryResult;
-import io.synap.logs.query.logql.MetricSeries;
 import io.synap.logs.query.logql.QueryTimeSteps;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +23,7 @@ final class LokiQueryExecutor {
         if (!query.isMetric()) {
             throw ExtensionRequest.invalid("a log query needs a range; send it to query_range");
         }
-        MetricQueryResult result =
+        LogQlMetricResult result =
                 query.metrics(call.lines(), QueryTimeSteps.at(call.parameters().time()));
         if (result.isScalar()) {
             LokiResultWriter.sample(
@@ -54,7 +54,7 @@ final class LokiQueryExecutor {
                 call.lines(),
                 parameters.start(),
                 parameters.end(),
-                parameters.isForward() ? LogLineSource.Order.OLDEST_FIRST : LogLineSource.Order.NEWEST_FIRST,
+                parameters.isForward() ? LogQlLineSource.Order.OLDEST_FIRST : LogQlLineSource.Order.NEWEST_FIRST,
                 parameters.limit(),
                 parameters.duration("interval", 0));
         if (result.isPartial()) {
@@ -68,12 +68,12 @@ final class LokiQueryExecutor {
         LokiResultWriter.end(call, result.lines().size());
     }
 
-    private static void write(LokiRequest call, MetricQueryResult result, boolean isRange) throws IOException {
+    private static void write(LokiRequest call, LogQlMetricResult result, boolean isRange) throws IOException {
         if (result.isPartial()) {
             call.lines().markPartial();
         }
         JsonGenerator out = LokiResultWriter.begin(call, isRange ? "matrix" : "vector");
-        for (MetricSeries series : result.series()) {
+        for (LogQlSeries series : result.series()) {
             LokiResultWriter.beginSeries(out, series.labels(), isRange);
             for (int step = 0; step < result.steps().count(); step++) {
                 if (series.has(step)) {

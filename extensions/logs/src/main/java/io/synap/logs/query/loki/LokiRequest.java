@@ -1,7 +1,7 @@
 package io.synap.logs.query.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.synap.logs.query.logql.LogLineSource;
+import io.synap.logs.query.logql.LogQlLineSource;
 import io.synap.logs.query.logql.LogStreamSelector;
 import java.io.IOException;
 import java.util.List;
@@ -11,17 +11,17 @@ import java.util.List;
  *
  * @param out is inside the object of the answer
  */
-record LokiRequest(String project, LokiParameters parameters, IndexedLineSource lines, JsonGenerator out) {
+record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource lines, JsonGenerator out) {
     /** That of the parameter {@code query}; without it, one for all streams. */
     LogStreamSelector selector() {
         return LogStreamSelector.parse(parameters.text("query").isEmpty() ? "{}" : parameters.text("query"));
     }
 
-    LogLineSource.Scan scan() {
-        return new LogLineSource.Scan(selector(), parameters.start(), parameters.end(), List.of());
+    LogQlLineSource.Scan scan() {
+        return new LogQlLineSource.Scan(selector(), parameters.start(), parameters.end(), List.of());
     }
 
-    List<IndexedLineSource.LogStream> streams() {
+    List<IndexedLogQlSource.LogStream> streams() {
         return lines.streams(selector(), parameters.start(), parameters.end());
     }
 

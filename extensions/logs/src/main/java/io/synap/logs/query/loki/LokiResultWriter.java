@@ -2,7 +2,7 @@ package io.synap.logs.query.loki;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.synap.logs.query.logql.LabeledLogLine;
-import io.synap.logs.query.logql.MetricQueryResult;
+import io.synap.logs.query.logql.LogQlMetricResult;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
@@ -81,6 +81,6 @@ final class LokiResultWriter {
         out.writeNumber(BigDecimal.valueOf(nanos / LokiParameters.MILLISECOND, 3)
                 .stripTrailingZeros()
                 .toPlainString());
-        out.writeString(MetricQueryResult.text(value));
+        out.writeString(LogQlMetricResult.text(value));
     }
 }

@@ -3,8 +3,8 @@ package io.synap.logs.query.loki;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.query.logql.LabelSets;
-import io.synap.logs.query.logql.LogLineSource;
-import io.synap.logs.query.loki.IndexedLineSource.LogStream;
+import io.synap.logs.query.logql.LogQlLineSource;
+import io.synap.logs.query.loki.IndexedLogQlSource.LogStream;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -79,7 +79,7 @@ final class LokiVolumeQuery {
 
     /** A point has the bytes of the step that ends at its time. */
     void range() throws IOException {
-        LogLineSource.Scan scan = call.scan();
+        LogQlLineSource.Scan scan = call.scan();
         long step = call.parameters().step();
         int steps = (int) Math.ceilDiv(scan.toNanos() - scan.fromNanos(), step);
         List<Map.Entry<Map<String, String>, Long>> largest = largest();

@@ -5,8 +5,8 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.protocol.command.Permission;
 import java.util.List;
 
@@ -29,7 +29,7 @@ public final class LogRecordCommands {
 
     private ExtensionReply listAll(ExtensionRequest request) {
         return scan(request)
-                .answer(store.catalogue()
+                .answer(store.metadata()
                         .presentProjects()
                         .filter(LogRecordQuery.projects(request.arguments()))
                         .filter(id -> request.caller().may(Permission.READ, id))
@@ -39,7 +39,7 @@ public final class LogRecordCommands {
     private LogRecordPager scan(ExtensionRequest request) {
         // A wrong filter is an error also if there is no record.
         var _ = LogRecordQuery.filter(request.arguments());
-        return new LogRecordPager(store, request, ProjectRooms.RECORDS, project -> {
+        return new LogRecordPager(store, request, LogProjectRooms.RECORDS, project -> {
             LogRecordQuery query = new LogRecordQuery(store, project, request.arguments());
             return event -> query.candidates(event).stream()
                     .map(found -> new Row(query, found))

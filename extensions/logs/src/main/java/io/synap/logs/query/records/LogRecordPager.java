@@ -1,14 +1,14 @@
 package io.synap.logs.query.records;
 
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.logs.descriptor.LogFields.COUNT;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.logs.descriptor.LogCommandFields.COUNT;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
@@ -125,7 +125,9 @@ public final class LogRecordPager {
         offset = ListQuerySchema.offset(request);
         order = descending ? Place.ASCENDING.reversed() : Place.ASCENDING;
         heads = new PriorityQueue<>(order);
-        after = request.has(ExtensionFields.CURSOR) ? place(request.text(ExtensionFields.CURSOR), descending) : null;
+        after = request.has(ExtensionCommandFields.CURSOR)
+                ? place(request.text(ExtensionCommandFields.CURSOR), descending)
+                : null;
         reached = after;
     }
 

@@ -9,9 +9,9 @@ import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.ProjectRooms;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -137,8 +137,8 @@ public final class LogRecordQuery {
         fromMillis = bound(arguments, "from", Long.MIN_VALUE);
         toMillis = bound(arguments, "to", Long.MAX_VALUE);
         ofEvent = FIELDS.filter(only(OF_EVENT, arguments));
-        asked = askedPatterns(new ProjectRooms(store.client(), project), arguments);
-        hidden = UploadedFileMetadata.deletedIds(store.catalogue(), project);
+        asked = askedPatterns(new LogProjectRooms(store.client(), project), arguments);
+        hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
     private static long bound(ObjectNode arguments, String name, long otherwise) {
@@ -156,7 +156,7 @@ public final class LogRecordQuery {
         return some;
     }
 
-    private static Map<String, String> askedPatterns(ProjectRooms rooms, ObjectNode arguments) {
+    private static Map<String, String> askedPatterns(LogProjectRooms rooms, ObjectNode arguments) {
         List<String> ids = only(OF_PATTERN, arguments)
                 .valueStream()
                 .flatMap(value -> value.isArray() ? value.valueStream() : Stream.of(value))
@@ -189,7 +189,7 @@ public final class LogRecordQuery {
         return FIELDS.filter(times).and(FIELDS.filter(arguments));
     }
 
-    /** The records of an event of {@code ProjectRooms.records()} that pass the filters, in their order. */
+    /** The records of an event of {@code LogProjectRooms.records()} that pass the filters, in their order. */
     public List<Found> matching(RoomEvent<byte[]> event) {
         return candidates(event).stream().filter(ofRecord).toList();
     }
@@ -202,7 +202,7 @@ public final class LogRecordQuery {
     List<Found> candidates(RoomEvent<byte[]> event) {
         String batch = event.streamId();
         String source = RawLineBatch.sourceOf(event);
-        long received = ProjectRooms.receivedMillis(event);
+        long received = LogProjectRooms.receivedMillis(event);
         if (hidden.contains(source)
                 || !LogRecord.canOverlap(event, fromMillis, toMillis)
                 || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
@@ -216,7 +216,7 @@ public final class LogRecordQuery {
     /** All records of an event, as they are stored. */
     public static List<Found> recordsOf(String project, RoomEvent<byte[]> event) {
         String source = RawLineBatch.sourceOf(event);
-        long received = ProjectRooms.receivedMillis(event);
+        long received = LogProjectRooms.receivedMillis(event);
         List<Found> all = new ArrayList<>();
         for (LogRecord each : LogRecord.decode(event.value())) {
             all.add(new Found(project, event.streamId(), all.size(), received, source, each.patternId(), each));
@@ -227,7 +227,7 @@ public final class LogRecordQuery {
     /** Some of them, which takes less time than all. Each comes with the size of its JSON. */
     public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> taker) {
         String source = RawLineBatch.sourceOf(event);
-        long received = ProjectRooms.receivedMillis(event);
+        long received = LogProjectRooms.receivedMillis(event);
         LogRecord.decode(
                 event.value(),
                 indexes,

@@ -3,8 +3,8 @@ package io.synap.logs.query.search;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.mining.pattern.StoredPatternReader;
-import io.synap.logs.query.index.IndexSearch;
-import io.synap.logs.store.ProjectRooms;
+import io.synap.logs.query.index.LogIndexSearch;
+import io.synap.logs.store.LogProjectRooms;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +21,7 @@ final class FieldValueCounts {
     private static final int CHARS_MAX = 4_000_000;
 
     /** The records with one value. */
-    final class Group implements IndexSearch.Counter {
+    final class Group implements LogIndexSearch.Counter {
         /** Empty for those without a value. */
         final String value;
 
@@ -67,7 +67,7 @@ final class FieldValueCounts {
      *
      * @throws SynapException INVALID_ARGUMENT if there are too many
      */
-    List<Group> count(IndexSearch search, ProjectRooms rooms) {
+    List<Group> count(LogIndexSearch search, LogProjectRooms rooms) {
         UnaryOperator<String> present = field.equals("pattern_id")
                 ? new StoredPatternReader(rooms).presentIds()
                 : value -> TextTruncation.abridge(value, VALUE_CHARS_MAX);

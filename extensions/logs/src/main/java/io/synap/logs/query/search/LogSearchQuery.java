@@ -1,6 +1,6 @@
 package io.synap.logs.query.search;
 
-import static io.synap.extension.command.ExtensionFields.FROM;
+import static io.synap.extension.command.ExtensionCommandFields.FROM;
 import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
 import static io.synap.logs.descriptor.LogSearchDescriptors.MODE;
 import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
@@ -8,8 +8,8 @@ import static io.synap.logs.descriptor.LogSearchDescriptors.PATTERNS;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.query.index.IndexSearch;
-import io.synap.logs.query.index.SearchCriteria;
+import io.synap.logs.query.index.LogIndexSearch;
+import io.synap.logs.query.index.LogSearchCriteria;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param patterns those that were found by semantic search, the best first; null in the mode {@code text}
  * @param isLate whether the time has ended before all patterns were searched
  */
-record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
+record LogSearchQuery(
+        LogSearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
 
     private static final int PATTERNS_DEFAULT = 5;
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
@@ -46,9 +47,9 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
             arguments.put("from", store.nowMillis() - request.integer(LAST_MS, 0, 1, LAST_MILLIS_MAX));
         }
         if (mode.equals("text")) {
-            return new LogSearchQuery(SearchCriteria.of(store, request.project(), arguments), null, false);
+            return new LogSearchQuery(LogSearchCriteria.of(store, request.project(), arguments), null, false);
         }
-        String text = SearchCriteria.textOf(arguments);
+        String text = LogSearchCriteria.textOf(arguments);
         if (text.isBlank()) {
             throw ExtensionRequest.invalid("the mode " + mode + " needs a question in q");
         }
@@ -56,13 +57,13 @@ record LogSearchQuery(SearchCriteria criteria, @Nullable List<SemanticPatternSea
         List<String> ids =
                 found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
         return new LogSearchQuery(
-                SearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
+                LogSearchCriteria.of(store, request.project(), arguments, mode.equals("both"), ids),
                 found.matches(),
                 found.timedOut());
     }
 
     /** Adds what every answer says about itself. */
-    ObjectNode describe(IndexSearch search, ObjectNode json) {
+    ObjectNode describe(LogIndexSearch search, ObjectNode json) {
         json.put("timed_out", isLate || search.isTimedOut()).put("partial", isLate || search.isPartial());
         json.set("index", search.lag().json());
         if (patterns != null) {

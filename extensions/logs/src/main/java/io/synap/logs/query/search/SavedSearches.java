@@ -1,9 +1,9 @@
 package io.synap.logs.query.search;
 
-import static io.synap.extension.command.ExtensionFields.FROM;
-import static io.synap.extension.command.ExtensionFields.TO;
-import static io.synap.logs.descriptor.LogFields.ID;
-import static io.synap.logs.descriptor.LogFields.NAME;
+import static io.synap.extension.command.ExtensionCommandFields.FROM;
+import static io.synap.extension.command.ExtensionCommandFields.TO;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static io.synap.logs.descriptor.LogSearchDescriptors.DESCRIPTION;
 import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
 import static io.synap.logs.descriptor.LogSearchDescriptors.QUERY;
@@ -18,7 +18,7 @@ import io.synap.logs.descriptor.LogSearchDescriptors;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.MetadataStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class SavedSearches {
             long createdMs,
             long updatedMs) {}
 
-    private static final MetadataStore.Kind<Saved> KIND = new MetadataStore.Kind<>("search", Saved.class);
+    private static final ProjectMetadataStore.Kind<Saved> KIND = new ProjectMetadataStore.Kind<>("search", Saved.class);
 
     private static final int SEARCHES_MAX = 1000;
     private static final int QUERY_BYTES_MAX = 4096;
@@ -54,12 +54,12 @@ public final class SavedSearches {
             .searching("id", "name", "description");
 
     private final LogProjectStore store;
-    private final MetadataStore catalogue;
-    private final SearchCommands searches;
+    private final ProjectMetadataStore metadata;
+    private final FullTextSearchCommands searches;
 
-    public SavedSearches(LogProjectStore store, SearchCommands searches) {
+    public SavedSearches(LogProjectStore store, FullTextSearchCommands searches) {
         this.store = store;
-        this.catalogue = store.catalogue();
+        this.metadata = store.metadata();
         this.searches = searches;
     }
 
@@ -75,12 +75,12 @@ public final class SavedSearches {
     private ExtensionReply create(ExtensionRequest request) {
         String id = LogProjectStore.checkId("saved search", request.text(ID));
         ObjectNode query = checkedQuery(request);
-        return catalogue.exclusively(() -> {
+        return metadata.exclusively(() -> {
             String project = store.projectId(request);
-            if (catalogue.find(KIND, project, id).isPresent()) {
+            if (metadata.find(KIND, project, id).isPresent()) {
                 throw new SynapException(ErrorCode.SEARCH_EXISTS, "a saved search has the id '" + id + "'");
             }
-            if (catalogue.list(KIND, project).size() >= SEARCHES_MAX) {
+            if (metadata.list(KIND, project).size() >= SEARCHES_MAX) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED, "a project has at most " + SEARCHES_MAX + " saved searches");
             }
@@ -90,7 +90,7 @@ public final class SavedSearches {
 
     private ExtensionReply update(ExtensionRequest request) {
         ObjectNode query = request.has(QUERY) ? checkedQuery(request) : null;
-        return catalogue.exclusively(() -> {
+        return metadata.exclusively(() -> {
             Saved before = find(request);
             return save(request, before, query == null ? before.query() : query);
         });
@@ -105,7 +105,7 @@ public final class SavedSearches {
                 query,
                 before.createdMs(),
                 store.nowMillis());
-        catalogue.put(KIND, saved.project(), saved.id(), saved);
+        metadata.put(KIND, saved.project(), saved.id(), saved);
         return ExtensionReply.of(saved);
     }
 
@@ -130,19 +130,18 @@ public final class SavedSearches {
 
     private Saved find(ExtensionRequest request) {
         String id = LogProjectStore.checkId("saved search", request.text(ID));
-        return catalogue
-                .find(KIND, store.projectId(request), id)
+        return metadata.find(KIND, store.projectId(request), id)
                 .orElseThrow(() ->
                         new SynapException(ErrorCode.SEARCH_NOT_FOUND, "no saved search has the id '" + id + "'"));
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.answer(request, catalogue.list(KIND, store.projectId(request)).stream(), saved -> saved);
+        return FIELDS.answer(request, metadata.list(KIND, store.projectId(request)).stream(), saved -> saved);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
         Saved saved = find(request);
-        catalogue.remove(KIND, saved.project(), saved.id());
+        metadata.remove(KIND, saved.project(), saved.id());
         return ExtensionReply.deleted(saved.id());
     }
 

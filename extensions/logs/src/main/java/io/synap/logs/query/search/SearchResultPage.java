@@ -1,16 +1,16 @@
 package io.synap.logs.query.search;
 
-import static io.synap.extension.command.ExtensionFields.ORDER_BY;
-import static io.synap.extension.command.ExtensionFields.ROW_CURSORS;
-import static io.synap.logs.descriptor.LogFields.COUNT;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionCommandFields.ROW_CURSORS;
+import static io.synap.logs.descriptor.LogCommandFields.COUNT;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.synap.extension.command.ExtensionFields;
+import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
-import io.synap.logs.query.index.IndexSearch;
+import io.synap.logs.query.index.LogIndexSearch;
 import io.synap.logs.query.index.SearchHit;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -50,7 +50,9 @@ final class SearchResultPage {
         counts = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
-        after = request.has(ExtensionFields.CURSOR) ? hit(request.text(ExtensionFields.CURSOR), newestFirst) : null;
+        after = request.has(ExtensionCommandFields.CURSOR)
+                ? hit(request.text(ExtensionCommandFields.CURSOR), newestFirst)
+                : null;
     }
 
     private static SearchHit hit(String cursor, boolean newestFirst) {
@@ -65,7 +67,7 @@ final class SearchResultPage {
         }
     }
 
-    ExtensionReply answer(LogSearchQuery question, IndexSearch search) {
+    ExtensionReply answer(LogSearchQuery question, LogIndexSearch search) {
         search.read(newestFirst, after, this::add);
         if (search.isTimedOut() && found < offset) {
             throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
@@ -78,7 +80,7 @@ final class SearchResultPage {
         ExtensionReply.Value reply = ListQuerySchema.page(
                 request, records, search.isTimedOut() ? null : total, next == null ? null : cursor(next));
         if (request.flag(ROW_CURSORS)) {
-            ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionFields.ROW_CURSORS.name());
+            ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionCommandFields.ROW_CURSORS.name());
             hits.forEach(hit -> cursors.add(cursor(hit)));
         }
         var _ = question.describe(search, reply.metadata());

@@ -1,6 +1,6 @@
 package io.synap.logs.query.semantic;
 
-import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.logs.descriptor.LogPatternDescriptors;
 import io.synap.logs.mining.pattern.PatternSummary;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +22,7 @@ final class HybridRanker {
             PatternSummary pattern, double[] matches, long terms, double similarity, boolean hasVector) {}
 
     /** Of each of the two rankings. */
-    static final int RANKS_MAX = (int) PatternDescriptors.PATTERN_LIMIT.max();
+    static final int RANKS_MAX = (int) LogPatternDescriptors.PATTERN_LIMIT.max();
 
     private static final double K1 = 1.2;
 

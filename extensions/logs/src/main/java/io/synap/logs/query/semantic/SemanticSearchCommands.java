@@ -1,12 +1,12 @@
 package io.synap.logs.query.semantic;
 
-import static io.synap.logs.descriptor.PatternDescriptors.PATTERN_LIMIT;
-import static io.synap.logs.descriptor.PatternDescriptors.QUESTION;
+import static io.synap.logs.descriptor.LogPatternDescriptors.PATTERN_LIMIT;
+import static io.synap.logs.descriptor.LogPatternDescriptors.QUESTION;
 
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
-import io.synap.logs.descriptor.PatternDescriptors;
+import io.synap.logs.descriptor.LogPatternDescriptors;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ public final class SemanticSearchCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(PatternDescriptors.FIND_PATTERNS, this::find);
+        handlers.add(LogPatternDescriptors.FIND_PATTERNS, this::find);
     }
 
     private ExtensionReply find(ExtensionRequest request) {

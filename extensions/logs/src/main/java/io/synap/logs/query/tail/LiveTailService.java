@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * only while there are tails. Thread-safe; no public method waits.
  */
 public final class LiveTailService implements AutoCloseable {
-    /** Each holds an {@link TailEventBuffer}. */
+    /** Each holds an {@link LiveTailBuffer}. */
     public static final int TAILS_MAX = 1000;
 
     /** The decoded records that all tails together hold for their clients. */
@@ -29,7 +29,7 @@ public final class LiveTailService implements AutoCloseable {
     static final int SLICE_BYTES_MIN = 16 << 10;
 
     /** The total buffered bytes. */
-    final AtomicLong inboxBytes = new AtomicLong();
+    final AtomicLong bufferedBytes = new AtomicLong();
 
     private final Supplier<LogProjectStore> store;
     private final Semaphore places = new Semaphore(TAILS_MAX);
@@ -49,8 +49,8 @@ public final class LiveTailService implements AutoCloseable {
 
     /** Opens a tail of whole records. */
     public LiveTailSubscription open(
-            String project, ObjectNode filters, TailCursor start, LiveTailSubscription.Listener listener) {
-        return open(project, filters, start, () -> LiveTailSubscription.Form.RECORDS, listener);
+            String project, ObjectNode filters, LiveTailCursor start, LiveTailSubscription.Listener listener) {
+        return open(project, filters, start, () -> LiveTailSubscription.RecordFormat.RECORDS, listener);
     }
 
     /**
@@ -63,8 +63,8 @@ public final class LiveTailService implements AutoCloseable {
     public LiveTailSubscription open(
             String project,
             ObjectNode filters,
-            TailCursor start,
-            Supplier<LiveTailSubscription.Form> form,
+            LiveTailCursor start,
+            Supplier<LiveTailSubscription.RecordFormat> form,
             LiveTailSubscription.Listener listener) {
         var _ = LogRecordQuery.filter(filters);
         if (!places.tryAcquire()) {

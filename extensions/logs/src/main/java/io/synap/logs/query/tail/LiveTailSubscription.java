@@ -44,7 +44,7 @@ public final class LiveTailSubscription {
      * @param json the record; null if the retention has removed records before they were read
      */
     @SuppressWarnings("ArrayRecordComponent") // Updates are sent, not compared.
-    public record Update(TailCursor cursor, byte @Nullable [] json) {}
+    public record Update(LiveTailCursor cursor, byte @Nullable [] json) {}
 
     /** Is called on the thread of all tails, so it must not wait. */
     public interface Listener {
@@ -56,9 +56,9 @@ public final class LiveTailSubscription {
     }
 
     /** A client's record format. Confined to the thread of all tails. */
-    public interface Form {
+    public interface RecordFormat {
         /** The JSON of {@link LogRecordQuery}, and no records from before the start. */
-        Form RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.json(record));
+        RecordFormat RECORDS = record -> SnakeCaseJson.write(LogRecordQuery.json(record));
 
         /** Null to leave the record out. */
         byte @Nullable [] json(LogRecordQuery.Found record);
@@ -78,12 +78,12 @@ public final class LiveTailSubscription {
     private final String project;
     private final ObjectNode filters;
     private final Listener listener;
-    private final Supplier<Form> forms;
-    private Form form = Form.RECORDS;
-    private @Nullable TailBackfill past;
-    private TailCursor position;
+    private final Supplier<RecordFormat> forms;
+    private RecordFormat form = RecordFormat.RECORDS;
+    private @Nullable LiveTailBackfill past;
+    private LiveTailCursor position;
     private @Nullable LogRecordQuery query;
-    private TailEventBuffer inbox;
+    private LiveTailBuffer inbox;
     private @Nullable Future<?> checks;
     private long heldBytes;
     private boolean asked;
@@ -93,8 +93,8 @@ public final class LiveTailSubscription {
             LiveTailService tails,
             String project,
             ObjectNode filters,
-            TailCursor start,
-            Supplier<Form> forms,
+            LiveTailCursor start,
+            Supplier<RecordFormat> forms,
             Listener listener) {
         this.forms = forms;
         this.tails = tails;
@@ -105,8 +105,8 @@ public final class LiveTailSubscription {
         this.inbox = newInbox();
     }
 
-    private TailEventBuffer newInbox() {
-        return new TailEventBuffer(tails.inboxBytes, () -> later(this::read), reason -> later(() -> end(reason)));
+    private LiveTailBuffer newInbox() {
+        return new LiveTailBuffer(tails.bufferedBytes, () -> later(this::read), reason -> later(() -> end(reason)));
     }
 
     /** Asks for the first updates, or for more when all earlier ones are sent. */
@@ -131,7 +131,7 @@ public final class LiveTailSubscription {
         form = forms.get();
         past = form.pastRecordsMax() == 0
                 ? null
-                : new TailBackfill(tails.store().rooms(project), query, form, position);
+                : new LiveTailBackfill(tails.store().rooms(project), query, form, position);
         checks = tails.repeat(CHECK_PAUSE, () -> run(this::check));
         follow();
     }
@@ -156,7 +156,7 @@ public final class LiveTailSubscription {
     }
 
     private void reopen() {
-        if (asked && inbox.isClosed() && tails.inboxBytes.get() < TailEventBuffer.ALL_BYTES_MAX) {
+        if (asked && inbox.isClosed() && tails.bufferedBytes.get() < LiveTailBuffer.ALL_BYTES_MAX) {
             inbox = newInbox();
             follow();
         }
@@ -181,9 +181,9 @@ public final class LiveTailSubscription {
         long turnEndNanos = System.nanoTime() + TURN.toNanos();
         for (RoomItem<byte[]> item : inbox.items()) {
             if (item instanceof RoomItem.Gap<byte[]> gap) {
-                skipTo(new TailCursor(position.epoch(), gap.to() + 1, 0), updates);
+                skipTo(new LiveTailCursor(position.epoch(), gap.to() + 1, 0), updates);
             } else if (item instanceof RoomItem.NotRecovered<byte[]> lost) {
-                skipTo(new TailCursor(lost.epoch(), lost.offset(), 0), updates);
+                skipTo(new LiveTailCursor(lost.epoch(), lost.offset(), 0), updates);
             } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates, turnEndNanos)) {
                 break;
             }
@@ -201,7 +201,7 @@ public final class LiveTailSubscription {
         }
     }
 
-    private void skipTo(TailCursor next, List<Update> updates) {
+    private void skipTo(LiveTailCursor next, List<Update> updates) {
         position = next;
         updates.add(new Update(next, null));
     }
@@ -214,7 +214,7 @@ public final class LiveTailSubscription {
                 .toList();
         for (int i = 0; i < found.size(); i++) {
             if (i > 0 && System.nanoTime() - turnEndNanos > 0) {
-                position = new TailCursor(
+                position = new LiveTailCursor(
                         position.epoch(), event.offset(), found.get(i).index());
                 return false;
             }
@@ -228,12 +228,12 @@ public final class LiveTailSubscription {
             hold(heldBytes + json.length);
             // A cursor behind the whole event stays valid when the retention removes that.
             position = i + 1 == found.size()
-                    ? new TailCursor(position.epoch(), event.offset() + 1, 0)
-                    : new TailCursor(
+                    ? new LiveTailCursor(position.epoch(), event.offset() + 1, 0)
+                    : new LiveTailCursor(
                             position.epoch(), event.offset(), found.get(i).index() + 1);
             updates.add(new Update(position, json));
         }
-        position = new TailCursor(position.epoch(), event.offset() + 1, 0);
+        position = new LiveTailCursor(position.epoch(), event.offset() + 1, 0);
         return true;
     }
 

@@ -42,7 +42,7 @@ class ClassificationAccuracyTest {
     private static final List<Sample> SAMPLES = new ArrayList<>();
     private static final int ROUNDS = 20;
 
-    private record Label(String set, int line, ErrorCategory a, ErrorCategory b) {
+    private record Label(String set, int line, LogErrorCategory a, LogErrorCategory b) {
         boolean agrees() {
             return a == b;
         }
@@ -71,8 +71,8 @@ class ClassificationAccuracyTest {
                     .map(row -> new Label(
                             row[0],
                             Integer.parseInt(row[1]),
-                            ErrorCategory.of(row[2]).orElseThrow(),
-                            ErrorCategory.of(row[3]).orElseThrow()))
+                            LogErrorCategory.of(row[2]).orElseThrow(),
+                            LogErrorCategory.of(row[3]).orElseThrow()))
                     .toList();
         }
         for (Map.Entry<String, List<Label>> set : groups(labels, Label::set).entrySet()) {
@@ -134,7 +134,7 @@ class ClassificationAccuracyTest {
     @Test
     void thePassesAgreeFarMoreThanByChance() {
         double agreement = share(SAMPLES, each -> each.label().agrees());
-        double chance = Stream.of(ErrorCategory.values())
+        double chance = Stream.of(LogErrorCategory.values())
                 .mapToDouble(category -> share(SAMPLES, each -> each.label().a() == category)
                         * share(SAMPLES, each -> each.label().b() == category))
                 .sum();
@@ -160,8 +160,8 @@ class ClassificationAccuracyTest {
                 "errors by both passes",
                 where(
                         SAMPLES,
-                        each -> each.label().a() != ErrorCategory.NONE
-                                && each.label().b() != ErrorCategory.NONE));
+                        each -> each.label().a() != LogErrorCategory.NONE
+                                && each.label().b() != LogErrorCategory.NONE));
         report("all", SAMPLES);
         List<String> shown = List.of(System.getProperty("synap.wrong", "").split(",", -1));
         where(SAMPLES, each -> !each.isRight() && shown.contains(each.label().set()))

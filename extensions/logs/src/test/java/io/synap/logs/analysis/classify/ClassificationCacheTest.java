@@ -16,8 +16,8 @@ class ClassificationCacheTest {
         for (int round = 0; round < 2; round++) {
             assertThat(IntStream.range(0, 100_000).allMatch(i -> {
                         PatternClassification own = new PatternClassification(
-                                List.of(ErrorCategory.values()).get(i % 5),
-                                List.of(ErrorSeverity.values()).get(i / 5 % 5),
+                                List.of(LogErrorCategory.values()).get(i % 5),
+                                List.of(LogErrorSeverity.values()).get(i / 5 % 5),
                                 i % 101 / 100.0,
                                 List.of());
                         return own.equals(cache.get(ClassificationCache.hash(0, "pattern " + i), () -> {

@@ -17,11 +17,11 @@ class PatternClassifierTest {
     }
 
     private static PatternClassifier with(String rules) {
-        return new PatternClassifier(RuleFileParser.read(rules), List.of());
+        return new PatternClassifier(ClassificationRuleParser.read(rules), List.of());
     }
 
     private static PatternClassifier corrected(
-            String template, @Nullable ErrorCategory category, @Nullable ErrorSeverity severity) {
+            String template, @Nullable LogErrorCategory category, @Nullable LogErrorSeverity severity) {
         return new PatternClassifier(
                 List.of(), List.of(new ClassificationCorrection("p1", template, category, severity, 0)));
     }
@@ -63,7 +63,7 @@ class PatternClassifierTest {
         CODE | unknown | job finished, failed: true, error: none
         CODE | unknown | the import didn't finish
         """)
-    void messagesOfCommonProgramsHaveTheirCategory(ErrorCategory category, String level, String message) {
+    void messagesOfCommonProgramsHaveTheirCategory(LogErrorCategory category, String level, String message) {
         assertThat(classify(BUILT_IN, level, message).category()).isEqualTo(category);
     }
 
@@ -73,13 +73,13 @@ class PatternClassifierTest {
 
         assertThat(found)
                 .isEqualTo(new PatternClassification(
-                        ErrorCategory.INFRASTRUCTURE,
-                        ErrorSeverity.CRITICAL,
+                        LogErrorCategory.INFRASTRUCTURE,
+                        LogErrorSeverity.CRITICAL,
                         0.82,
                         List.of(new Evidence(
                                 "disk-full",
-                                ErrorCategory.INFRASTRUCTURE,
-                                ErrorSeverity.CRITICAL,
+                                LogErrorCategory.INFRASTRUCTURE,
+                                LogErrorSeverity.CRITICAL,
                                 "No Space left",
                                 9))));
     }
@@ -88,10 +88,10 @@ class PatternClassifierTest {
     void anErrorWithoutEvidenceIsCodeWithoutConfidence() {
         assertThat(classify(BUILT_IN, "error", "Zahlung fehlgeschlagen"))
                 .isEqualTo(new PatternClassification(
-                        ErrorCategory.CODE,
-                        ErrorSeverity.HIGH,
+                        LogErrorCategory.CODE,
+                        LogErrorSeverity.HIGH,
                         0,
-                        List.of(new Evidence("level", null, ErrorSeverity.HIGH, "error", 0))));
+                        List.of(new Evidence("level", null, LogErrorSeverity.HIGH, "error", 0))));
     }
 
     @Test
@@ -105,7 +105,7 @@ class PatternClassifierTest {
 
         PatternClassification found = BUILT_IN.classify("request failed", "error", entry);
 
-        assertThat(found.category()).isEqualTo(ErrorCategory.INFRASTRUCTURE);
+        assertThat(found.category()).isEqualTo(LogErrorCategory.INFRASTRUCTURE);
         assertThat(found.evidence())
                 .extracting(Evidence::rule)
                 .contains("misuse")
@@ -120,13 +120,13 @@ class PatternClassifierTest {
 
         assertThat(classify(own, "fatal", "AcmeNorthBank: connection refused"))
                 .extracting(PatternClassification::category, PatternClassification::severity)
-                .containsExactly(ErrorCategory.EXTERNAL, ErrorSeverity.LOW);
-        assertThat(classify(own, "error", "acme bank says 503").category()).isEqualTo(ErrorCategory.EXTERNAL);
+                .containsExactly(LogErrorCategory.EXTERNAL, LogErrorSeverity.LOW);
+        assertThat(classify(own, "error", "acme bank says 503").category()).isEqualTo(LogErrorCategory.EXTERNAL);
         assertThat(List.of(
                         "acme bank: no route to host",
                         "acme bank proxy: connection refused",
                         "acme a b c d e bank: connection refused"))
-                .allMatch(each -> classify(own, "error", each).category() == ErrorCategory.INFRASTRUCTURE);
+                .allMatch(each -> classify(own, "error", each).category() == LogErrorCategory.INFRASTRUCTURE);
     }
 
     @Test
@@ -139,43 +139,47 @@ class PatternClassifierTest {
                                 "error",
                                 "race condition")
                         .category())
-                .isEqualTo(ErrorCategory.EXTERNAL);
+                .isEqualTo(LogErrorCategory.EXTERNAL);
     }
 
     @Test
     void aCorrectionFindsItsPatternByAnyIdOrByTheTemplate() {
-        PatternClassifier learned = corrected("connection refused", ErrorCategory.EXTERNAL, null);
+        PatternClassifier learned = corrected("connection refused", LogErrorCategory.EXTERNAL, null);
 
         assertThat(List.of(
                         learned.classify(List.of("p2", "p1"), "<*> <*>", "info", ""),
                         classify(learned, "error", "connection refused")))
-                .allMatch(each -> each.category() == ErrorCategory.EXTERNAL && each.confidence() == 1);
+                .allMatch(each -> each.category() == LogErrorCategory.EXTERNAL && each.confidence() == 1);
     }
 
     @Test
     void similarPatternsLearnFromACorrection() {
-        PatternClassifier learned =
-                corrected("call to ledger <*> failed: connection refused", ErrorCategory.EXTERNAL, ErrorSeverity.LOW);
+        PatternClassifier learned = corrected(
+                "call to ledger <*> failed: connection refused", LogErrorCategory.EXTERNAL, LogErrorSeverity.LOW);
 
         assertThat(classify(learned, "error", "call to ledger <*> failed: connection reset")
                         .evidence()
                         .getFirst())
                 .isEqualTo(new Evidence(
-                        "similar:p1", ErrorCategory.EXTERNAL, ErrorSeverity.LOW, "call ledger failed connection", 16));
+                        "similar:p1",
+                        LogErrorCategory.EXTERNAL,
+                        LogErrorSeverity.LOW,
+                        "call ledger failed connection",
+                        16));
         assertThat(classify(learned, "error", "database: connection refused").category())
-                .isEqualTo(ErrorCategory.INFRASTRUCTURE);
+                .isEqualTo(LogErrorCategory.INFRASTRUCTURE);
     }
 
     @Test
     void anOppositeMessageDoesNotLearnWhetherItIsAnError() {
         assertThat(classify(
-                                corrected("nightly export opened", ErrorCategory.NONE, null),
+                                corrected("nightly export opened", LogErrorCategory.NONE, null),
                                 "error",
                                 "nightly export failed")
                         .reportsError())
                 .isTrue();
         assertThat(classify(
-                                corrected("nightly export failed", ErrorCategory.CODE, null),
+                                corrected("nightly export failed", LogErrorCategory.CODE, null),
                                 "info",
                                 "nightly export opened")
                         .reportsError())
@@ -184,8 +188,8 @@ class PatternClassifierTest {
 
     @Test
     void aCorrectionOfTheSeverityLeavesTheCategoryToTheRules() {
-        assertThat(classify(corrected("out of memory", null, ErrorSeverity.LOW), "error", "out of memory"))
+        assertThat(classify(corrected("out of memory", null, LogErrorSeverity.LOW), "error", "out of memory"))
                 .extracting(PatternClassification::category, PatternClassification::severity)
-                .containsExactly(ErrorCategory.INFRASTRUCTURE, ErrorSeverity.LOW);
+                .containsExactly(LogErrorCategory.INFRASTRUCTURE, LogErrorSeverity.LOW);
     }
 }

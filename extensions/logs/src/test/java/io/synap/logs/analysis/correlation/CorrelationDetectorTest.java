@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 class CorrelationDetectorTest {
     private final SyntheticLog log = new SyntheticLog(7);
 
-    private static List<Correlation> pairs(SyntheticLog log, CorrelationDetector.Options options) {
+    private static List<CorrelationFinding> pairs(SyntheticLog log, CorrelationDetector.Options options) {
         CorrelationDetector correlations = new CorrelationDetector(SyntheticLog.UNKNOWN, options);
         log.records.forEach(correlations::add);
         return correlations.result(share -> true).correlations();
     }
 
-    private Correlation theOnly() {
-        List<Correlation> found = pairs(log, CorrelationDetector.Options.DEFAULT);
+    private CorrelationFinding theOnly() {
+        List<CorrelationFinding> found = pairs(log, CorrelationDetector.Options.DEFAULT);
         assertThat(found).hasSize(1);
         return found.getFirst();
     }
@@ -73,7 +73,7 @@ class CorrelationDetectorTest {
 
     private void assertNoPair(int logs) {
         independentLogs().forEach((name, maker) -> {
-            List<Correlation> found = SyntheticLog.seeds(logs)
+            List<CorrelationFinding> found = SyntheticLog.seeds(logs)
                     .mapToObj(SyntheticLog::new)
                     .flatMap(made -> {
                         maker.accept(made);
@@ -95,7 +95,7 @@ class CorrelationDetectorTest {
             }
         });
 
-        Correlation pair = theOnly();
+        CorrelationFinding pair = theOnly();
         assertThat(pair.first().patternId()).isEqualTo("pool is full");
         assertThat(pair.second().patternId()).isEqualTo("failed to answer");
         assertThat(pair.direction()).isEqualTo("first_leads");
@@ -137,7 +137,7 @@ class CorrelationDetectorTest {
         });
 
         assertThat(theOnly())
-                .extracting(Correlation::lagMs, Correlation::direction)
+                .extracting(CorrelationFinding::lagMs, CorrelationFinding::direction)
                 .containsExactly(40L, "first_leads");
     }
 
@@ -153,7 +153,13 @@ class CorrelationDetectorTest {
         assertThat(pairs(
                         log,
                         new CorrelationDetector.Options(
-                                CorrelationDetector.By.SOURCE, MINUTE, 3, AnomalySensitivity.MEDIUM, false, false, 10)))
+                                CorrelationDetector.Dimension.SOURCE,
+                                MINUTE,
+                                3,
+                                AnomalySensitivity.MEDIUM,
+                                false,
+                                false,
+                                10)))
                 .extracting(each -> each.first().source() + " " + each.second().source())
                 .containsExactly("db app");
         assertThat(pairs(log, CorrelationDetector.Options.ERRORS)).isEmpty();

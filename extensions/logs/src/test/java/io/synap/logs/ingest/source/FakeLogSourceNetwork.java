@@ -15,7 +15,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** A resolver and a client that send nothing: they answer what a test has set. */
-final class FakeLogSourceNetwork implements LogSourceNetwork {
+final class FakeLogSourceNetwork implements LogSourceTransport {
     record Get(InetAddress address, Map<String, String> headers, long from) {}
 
     final List<Get> requests = new ArrayList<>();

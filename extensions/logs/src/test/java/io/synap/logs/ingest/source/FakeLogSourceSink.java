@@ -2,12 +2,12 @@ package io.synap.logs.ingest.source;
 
 import io.synap.extension.redaction.RedactionSettings;
 import io.synap.extension.settings.AiSettings;
-import io.synap.extension.settings.LinkSettings;
+import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.logs.parse.RawLogLine;
-import io.synap.logs.store.AnalysisSettings;
-import io.synap.logs.store.IndexSettings;
+import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -41,14 +41,14 @@ final class FakeLogSourceSink implements LogSourceSink {
                 AiSettings.NONE,
                 0,
                 0,
-                new IndexSettings(Optional.empty(), 0, Duration.ZERO),
+                new LogIndexSettings(Optional.empty(), 0, Duration.ZERO),
                 Duration.ZERO,
                 0,
                 0,
                 0,
                 0,
-                new AnalysisSettings(0, 0),
-                new LinkSettings("", false, Duration.ZERO),
+                new AnalysisRetention(0, 0),
+                new PublicLinkSettings("", false, Duration.ZERO),
                 "",
                 "",
                 "127.0.0.1",

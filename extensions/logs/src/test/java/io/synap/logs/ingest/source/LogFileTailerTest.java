@@ -62,7 +62,7 @@ class LogFileTailerTest {
                     folder.resolve(name), FakeLogSourceSink.allowing(List.of(folder), List.of()), network);
             InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
             follower = new LogFileTailer(
-                    files, fromEnd, project, new SourceHeapBudget(), clock.withZone(ZoneOffset.UTC), () -> 1);
+                    files, fromEnd, project, new LogSourceHeapBudget(), clock.withZone(ZoneOffset.UTC), () -> 1);
         }
         while (follower.step() == 0) {
             nowMillis++;

@@ -26,9 +26,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SyslogGelfListenerTest {
     private static final InetAddress SENDER = InetAddress.ofLiteral("192.0.2.1");
 
-    private final SourceHeapBudget memory = new SourceHeapBudget();
+    private final LogSourceHeapBudget memory = new LogSourceHeapBudget();
     private final FakeLogSourceSink project = new FakeLogSourceSink();
-    private final PendingLineBuffer outbox = new PendingLineBuffer(project, memory, new LogAnalysisCounters());
+    private final UncommittedLineBuffer outbox = new UncommittedLineBuffer(project, memory, new LogAnalysisCounters());
     private final List<IngestProblem> problems = new ArrayList<>();
     private final GelfChunkAssembler datagrams = new GelfChunkAssembler(memory, problems::add);
 
@@ -84,7 +84,7 @@ class SyslogGelfListenerTest {
 
         assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
                 .containsExactly("65536 bytes cut", "65536 bytes cut", "<2>a", "<3>b cut");
-        assertThat(memory.unfinished.drainPermits()).isEqualTo(SourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(memory.unfinished.drainPermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
         assertThat(frames(large + "\n<2>a", 1000)).containsExactly("4096 bytes cut", "<2>a");
     }
 
@@ -111,7 +111,7 @@ class SyslogGelfListenerTest {
         datagrams.expire(GelfChunkAssembler.COMPLETE_NANOS);
 
         assertThat(problems).containsExactly(IngestProblem.REJECTED, IngestProblem.DROPPED);
-        assertThat(memory.unfinished.availablePermits()).isEqualTo(SourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(memory.unfinished.availablePermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
     }
 
     @Test

@@ -45,7 +45,7 @@ class PatternEditTest {
         shelf.restart();
 
         assertThat(shelf.registry.add("service was killed after 6 s", NOW, NOW, "warn", ""))
-                .isEqualTo(new PatternRegistry.Mined(stopped, "service <*> after <*>"));
+                .isEqualTo(new LogPatternRegistry.Mined(stopped, "service <*> after <*>"));
         assertThat(shelf.counts()).isEqualTo(Map.of("service <*> after <*>", 4L));
         JsonNode merged = shelf.details(killed);
         assertThat(merged.path("id").asText()).isEqualTo(stopped);

@@ -19,14 +19,14 @@ final class PatternRegistryFixture {
     /** The least recently stored one first. */
     final Map<String, byte[]> stored = new LinkedHashMap<>();
 
-    PatternRegistry registry;
+    LogPatternRegistry registry;
     long evictedEntries;
     private long evictedBefore;
     private final long bytesMax;
 
     PatternRegistryFixture(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.registry = new PatternRegistry(bytesMax);
+        this.registry = new LogPatternRegistry(bytesMax);
     }
 
     static String word(Random random) {
@@ -51,7 +51,7 @@ final class PatternRegistryFixture {
 
     StoredPatternReader commit() {
         int count = registry.changedCount();
-        PatternRegistry.Changes changes = registry.takeChanges();
+        LogPatternRegistry.Changes changes = registry.takeChanges();
         assertThat(changes.changed()).hasSize(count);
         for (String id : changes.removed()) {
             assertThat(changes.changed().containsKey(id)).isFalse();
@@ -67,7 +67,7 @@ final class PatternRegistryFixture {
     /** Loses what is not committed. */
     void crash() {
         evictedBefore = evictedEntries;
-        registry = new PatternRegistry(bytesMax);
+        registry = new LogPatternRegistry(bytesMax);
         stored.values().forEach(registry::restore);
     }
 

@@ -46,7 +46,7 @@ class VariableMaskerTest {
 
     @Test
     void onlyTheStartOfALongMessageCounts() {
-        String start = "a b ".repeat(MessageTokens.COUNT_MAX / 2);
+        String start = "a b ".repeat(LogMessageTokens.COUNT_MAX / 2);
         assertThat(masked(start + "more")).isEqualTo(start.strip());
         assertThat(masked("large " + "1".repeat(VariableMasker.CHARS_MAX) + " more"))
                 .isEqualTo("large <*>");

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Lines in a list. It takes every liberty that {@link LogLineSource} allows: it follows hints, and shuffles where it can. */
-final class InMemoryLineSource implements LogLineSource {
+/** Lines in a list. It takes every liberty that {@link LogQlLineSource} allows: it follows hints, and shuffles where it can. */
+final class InMemoryLineSource implements LogQlLineSource {
     private final List<LabeledLogLine> lines;
 
     /** The time limit ends a reading after this many lines. */
@@ -30,7 +30,7 @@ final class InMemoryLineSource implements LogLineSource {
     /** The result of an instant query as text, such as <code>{a="b"} 2; {a="c"} 1</code>. */
     String instant(String query, long nanos) {
         return LogQlQuery.parse(query).metrics(this, QueryTimeSteps.at(nanos)).series().stream()
-                .map(series -> LabelSets.text(series.labels()) + " " + MetricQueryResult.text(series.value(0)))
+                .map(series -> LabelSets.text(series.labels()) + " " + LogQlMetricResult.text(series.value(0)))
                 .collect(Collectors.joining("; "));
     }
 
@@ -52,9 +52,9 @@ final class InMemoryLineSource implements LogLineSource {
     }
 
     @Override
-    public Counted count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
+    public CountResult count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
         if (!canCount) {
-            return Counted.DECLINED;
+            return CountResult.DECLINED;
         }
         for (LabeledLogLine line : select(scan)) {
             Map<String, String> metadata = new HashMap<>(line.metadata());
@@ -67,7 +67,7 @@ final class InMemoryLineSource implements LogLineSource {
                     1,
                     needsBytes ? line.text().getBytes(StandardCharsets.UTF_8).length : 0);
         }
-        return Counted.ALL;
+        return CountResult.ALL;
     }
 
     @Override

@@ -35,7 +35,7 @@ final class LogQlCorpusTest {
                     .map(text -> new LabeledLogLine(1, text, LogQlCorpus.STREAM, Map.of()))
                     .toList());
             LogQueryResult result =
-                    LogQlQuery.parse(run.query()).logs(lines, 0, 2, LogLineSource.Order.OLDEST_FIRST, 100);
+                    LogQlQuery.parse(run.query()).logs(lines, 0, 2, LogQlLineSource.Order.OLDEST_FIRST, 100);
             softly.assertThat(result.lines().stream()
                             .map(line -> run.show(line.labels(), line.text()))
                             .sorted()
@@ -79,7 +79,7 @@ final class LogQlCorpusTest {
                 if (query.isMetric()) {
                     query.metrics(lines, QueryTimeSteps.of(0, 10, 5));
                 } else {
-                    query.logs(lines, 0, 2, LogLineSource.Order.ANY, 100);
+                    query.logs(lines, 0, 2, LogQlLineSource.Order.ANY, 100);
                 }
             } catch (SynapException refused) {
                 assertThat(refused.code()).as("seed %d: %s", seed, text).isEqualTo(ErrorCode.INVALID_ARGUMENT);

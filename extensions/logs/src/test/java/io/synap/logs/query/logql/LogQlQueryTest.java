@@ -23,7 +23,7 @@ final class LogQlQueryTest {
     @Test
     void rangeIncludesItsStartAndNotItsEnd() {
         assertThat(LogQlQuery.parse("{app=`api`}")
-                        .logs(lines, SECOND, 3 * SECOND, LogLineSource.Order.NEWEST_FIRST, 10)
+                        .logs(lines, SECOND, 3 * SECOND, LogQlLineSource.Order.NEWEST_FIRST, 10)
                         .lines())
                 .map(LabeledLogLine::nanos)
                 .containsExactly(2 * SECOND, SECOND);
@@ -32,7 +32,7 @@ final class LogQlQueryTest {
     @Test
     void limitEndsTheReadingAndIsNoPartialResult() {
         LogQueryResult result =
-                LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogLineSource.Order.OLDEST_FIRST, 1);
+                LogQlQuery.parse("{app=`api`}").logs(lines, 0, 9 * SECOND, LogQlLineSource.Order.OLDEST_FIRST, 1);
         assertThat(result.lines()).hasSize(1);
         assertThat(result.isPartial()).isFalse();
         assertThat(lines.linesRead).isEqualTo(1);
@@ -95,7 +95,7 @@ final class LogQlQueryTest {
 
     @Test
     void topkChoosesAtEachStep() {
-        List<MetricSeries> series = LogQlQuery.parse(
+        List<LogQlSeries> series = LogQlQuery.parse(
                         "topk(1, sum by (detected_level) (count_over_time({app=`api`}[5s])))")
                 .metrics(lines, QueryTimeSteps.of(SECOND, 3 * SECOND, 2 * SECOND))
                 .series();
@@ -119,7 +119,7 @@ final class LogQlQueryTest {
         LogQueryResult found = logs("{app=`api`}", lines);
         assertThat(found.lines()).hasSize(2);
         assertThat(found.isPartial()).isTrue();
-        MetricQueryResult absent = LogQlQuery.parse("absent_over_time({app=`api`} |= `took` [1m])")
+        LogQlMetricResult absent = LogQlQuery.parse("absent_over_time({app=`api`} |= `took` [1m])")
                 .metrics(lines, QueryTimeSteps.at(9 * SECOND));
         assertThat(absent.series()).isEmpty();
         assertThat(absent.isPartial()).isTrue();
@@ -226,8 +226,8 @@ final class LogQlQueryTest {
                 .hasMessageContaining(reason);
     }
 
-    private static LogQueryResult logs(String query, LogLineSource lines) {
-        return LogQlQuery.parse(query).logs(lines, 0, 9 * SECOND, LogLineSource.Order.OLDEST_FIRST, 1000);
+    private static LogQueryResult logs(String query, LogQlLineSource lines) {
+        return LogQlQuery.parse(query).logs(lines, 0, 9 * SECOND, LogQlLineSource.Order.OLDEST_FIRST, 1000);
     }
 
     private static InMemoryLineSource repeated(int count, Function<Integer, String> text) {

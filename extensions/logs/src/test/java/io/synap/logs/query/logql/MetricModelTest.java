@@ -60,7 +60,7 @@ final class MetricModelTest {
                     QueryTimeSteps.of(start, start + random.nextInt(30) * SECOND, random.nextInt(1, 8) * SECOND);
             InMemoryLineSource stored = new InMemoryLineSource(lines);
             stored.canCount = random.nextBoolean();
-            List<MetricSeries> result =
+            List<LogQlSeries> result =
                     LogQlQuery.parse(model.text()).metrics(stored, steps).series();
             for (int step = 0; step < steps.count(); step++) {
                 values += compare(model, result, steps, step);
@@ -69,11 +69,11 @@ final class MetricModelTest {
         assertThat(values).as("seed %d", seed).isGreaterThan(500);
     }
 
-    private int compare(Model model, List<MetricSeries> result, QueryTimeSteps steps, int step) {
+    private int compare(Model model, List<LogQlSeries> result, QueryTimeSteps steps, int step) {
         Map<Map<String, String>, Double> expected = model.at().apply(steps.nanos(step));
         Map<Map<String, String>, Double> actual = result.stream()
                 .filter(series -> series.has(step))
-                .collect(Collectors.toMap(MetricSeries::labels, series -> series.value(step)));
+                .collect(Collectors.toMap(LogQlSeries::labels, series -> series.value(step)));
         String place = "seed " + seed + ", step " + step + " of " + steps + ": " + model.text();
         assertThat(actual.keySet()).as(place).isEqualTo(expected.keySet());
         expected.forEach((labels, value) ->

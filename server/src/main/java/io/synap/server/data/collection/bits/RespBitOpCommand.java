@@ -1,7 +1,7 @@
 package io.synap.server.data.collection.bits;
 
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
@@ -37,7 +37,7 @@ final class RespBitOpCommand implements ResumableCommand {
     private final boolean takesSteps;
 
     private final NativeBuffer result = new NativeBuffer(0);
-    private final ArrayDeque<LargeValue> remaining = new ArrayDeque<>();
+    private final ArrayDeque<LargeValueHandle> remaining = new ArrayDeque<>();
     private Operator operator = Operator.AND;
     private long[] versions = {};
     private boolean isRunning;
@@ -64,7 +64,7 @@ final class RespBitOpCommand implements ResumableCommand {
         if (operator == Operator.NOT && request.count() != FIRST_SOURCE + 1) {
             throw CollectionArgumentParser.error("BITOP NOT must be called with a single source key.");
         }
-        RespBitmapCommands.ensureFewKeys(request.count() - FIRST_SOURCE);
+        RespBitmapFamily.ensureFewKeys(request.count() - FIRST_SOURCE);
         if (CollectionAccessor.hasLogSpace(request)) {
             isRunning = true;
             request.run(this);
@@ -130,7 +130,7 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     private void advance() {
-        LargeValue source = remaining.getFirst();
+        LargeValueHandle source = remaining.getFirst();
         int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - done);
         source.copy(done, length, buffer);
         combine(done, length);
@@ -164,7 +164,7 @@ final class RespBitOpCommand implements ResumableCommand {
 
     @Override
     public void close() {
-        remaining.forEach(LargeValue::close);
+        remaining.forEach(LargeValueHandle::close);
         remaining.clear();
         result.shrinkTo(RespBitScanCommand.STEP_BYTES);
         versions = new long[0];

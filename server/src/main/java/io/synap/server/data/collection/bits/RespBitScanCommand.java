@@ -1,7 +1,7 @@
 package io.synap.server.data.collection.bits;
 
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
@@ -21,7 +21,7 @@ final class RespBitScanCommand implements ResumableCommand {
     private final int wanted;
 
     private final long buffer;
-    private @Nullable LargeValue retained;
+    private @Nullable LargeValueHandle retained;
 
     /** The first and the last of the bits that remain. */
     private long from;

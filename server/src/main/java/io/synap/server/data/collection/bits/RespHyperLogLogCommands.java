@@ -88,7 +88,7 @@ final class RespHyperLogLogCommands {
     }
 
     private static void begin(RespCommandContext request) {
-        RespBitmapCommands.ensureFewKeys(request.count() - 1);
+        RespBitmapFamily.ensureFewKeys(request.count() - 1);
         request.access().begin(CollectionAccessor.shards(request, 1, request.count() - 1));
     }
 

@@ -1,7 +1,7 @@
 package io.synap.server.data.collection.bits;
 
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -37,7 +37,7 @@ final class StringValueAccessor {
     }
 
     /** Keeps the large value of a key's entry as it is now. */
-    static LargeValue retain(RespCommandContext request, int key, long entry) {
+    static LargeValueHandle retain(RespCommandContext request, int key, long entry) {
         return request.access()
                 .shard(HashSlots.shardOf(request.address(key), request.length(key)))
                 .retainLarge(entry);

@@ -8,8 +8,8 @@ import static io.synap.protocol.command.Field.map;
 import static io.synap.protocol.command.Field.number;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
@@ -18,10 +18,10 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RateLimitClass;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
-import io.synap.protocol.command.Route;
-import io.synap.protocol.table.FieldType;
+import io.synap.protocol.table.RespArgumentType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMappings;
 import java.util.ArrayList;
@@ -41,12 +41,12 @@ public final class CollectionDescriptors {
 
     private static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
     static final CommandSpec REDIS_CALL = general("redis.call", "Executes a command of the Redis protocol.")
-            .flagged(CommandFlag.WRITE)
+            .flagged(RedisCommandFlag.WRITE)
             .with(CommandTrait.RETURNS_DATA)
             .retried(RetrySafety.IN_SESSION);
     static final CommandSpec REDIS_CALL_RO = general(
                     "redis.call_ro", "Executes a command of the Redis protocol that only reads.")
-            .flagged(CommandFlag.READONLY);
+            .flagged(RedisCommandFlag.READONLY);
     static final CommandSpec SCRIPT_FLUSH = ofAllScripts("flush", "Removes all scripts from the cache.")
             .answers(integer("cleared", "How many scripts were removed."));
     static final CommandSpec SCRIPT_KILL = ofAllScripts("kill", "Stops the long scripts that have not written.")
@@ -105,18 +105,18 @@ public final class CollectionDescriptors {
     private static CommandSpec of(RespCommandMapping row, CommandSpec redis) {
         CommandSpec spec = redis.renamed(row.name()).redis("", 0, KeySpec.NONE).named();
         for (RespCommandMapping.Argument argument : row.fields()) {
-            if (argument.type() == FieldType.KEY || argument.type() == FieldType.KEYS) {
+            if (argument.type() == RespArgumentType.KEY || argument.type() == RespArgumentType.KEYS) {
                 spec.of(ResourceKind.KEY, argument.field());
             }
         }
         for (RespCommandMapping.Endpoint endpoint : row.endpoints()) {
             spec.at(endpoint.route());
         }
-        if (redis.has(CommandFlag.BLOCKING)) {
+        if (redis.has(RedisCommandFlag.BLOCKING)) {
             spec.with(CommandTrait.WAITS);
         }
         if (redis.mayWrite() && redis.keys().any()) {
-            spec.flagged(CommandFlag.WRITE);
+            spec.flagged(RedisCommandFlag.WRITE);
         } else {
             spec.without(CommandTrait.RETURNS_DATA);
         }
@@ -138,14 +138,14 @@ public final class CollectionDescriptors {
         return ALL.in(CommandFamily.SCRIPT)
                 .other(Permission.WRITE, "script." + verb, summary)
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(Route.post("/script/" + verb).compatible());
+                .at(CommandRoute.post("/script/" + verb).compatible());
     }
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things) {
         return ALL.in(family)
                 .read(prefix + ".stats", "Returns figures about all " + things + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
-                .at(Route.get("/" + prefix + "/stats").compatible());
+                .at(CommandRoute.get("/" + prefix + "/stats").compatible());
     }
 
     private static Field keys(String name) {

@@ -11,7 +11,7 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -50,7 +50,7 @@ public final class CollectionHandlerRegistry {
         new TransactionHandlers(loop, limits, rows, shared.transactions()).register();
     }
 
-    public void register(HttpRoutes routes) {
+    public void register(HttpRouteBinder routes) {
         for (RespCommandMapping row : RespCommandMappings.ALL) {
             row.endpoints().forEach(each -> routes.add(each.route(), new CollectionHttpHandler(rows, each)));
         }

@@ -3,7 +3,7 @@ package io.synap.server.data.collection.json;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
@@ -28,7 +28,7 @@ final class CollectionHttpHandler implements RouteHandler {
     CollectionHttpHandler(RespBridgeHandlers bridge, RespCommandMapping.Endpoint endpoint) {
         this.bridge = bridge;
         this.mapping = endpoint.mapping();
-        this.hasBody = endpoint.route().body() != Route.Body.NONE;
+        this.hasBody = endpoint.route().body() != CommandRoute.Body.NONE;
         this.variables = endpoint.route().variables();
         this.defaults = DEFAULTS.getOrDefault(endpoint.route().template(), Map.of());
     }

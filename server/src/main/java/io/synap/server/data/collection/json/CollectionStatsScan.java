@@ -7,7 +7,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
-import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.NativeByteString;
@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /** The result of {@code hash.stats} and its like. It visits all keys, in slices. Confined to one event loop. */
-final class CollectionStatsScan implements IncrementalReply {
+final class CollectionStatsScan implements SlicedReplyWriter {
     private static final byte[] SKETCH = JsonToRespTranslator.ascii("HYLL");
     private static final int STEP_KEYS = 32;
 

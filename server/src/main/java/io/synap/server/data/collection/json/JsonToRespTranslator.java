@@ -4,14 +4,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.table.FieldType;
+import io.synap.protocol.table.RespArgumentType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,10 +81,10 @@ final class JsonToRespTranslator {
 
     private void read(Argument field) {
         List<byte[]> found = new ArrayList<>(1);
-        if (field.type() == FieldType.VALUE
+        if (field.type() == RespArgumentType.VALUE
                 && field.name().equals("value")
                 && (payload.has("value_base64") || (payload.find("value") != null && !payload.has("value")))) {
-            ValueJson.read(payload, scratch);
+            ValueJsonCodec.read(payload, scratch);
             found.add(scratch.toArray());
         }
         for (String name : field.names()) {
@@ -97,7 +97,7 @@ final class JsonToRespTranslator {
         } else if (field.required()) {
             throw JsonObjectReader.invalid("field '" + field.name() + "' is missing or empty");
         }
-        if (field.type() == FieldType.KEY || field.type() == FieldType.KEYS) {
+        if (field.type() == RespArgumentType.KEY || field.type() == RespArgumentType.KEYS) {
             keys.addAll(found);
         }
     }
@@ -122,7 +122,9 @@ final class JsonToRespTranslator {
     private boolean isGiven(Part part) {
         return part instanceof RespCommandMapping.Group group
                 ? group.parts().stream().anyMatch(this::isGiven)
-                : part instanceof Argument field && field.type() != FieldType.KEY && values.containsKey(field.name());
+                : part instanceof Argument field
+                        && field.type() != RespArgumentType.KEY
+                        && values.containsKey(field.name());
     }
 
     private void convert(Argument field, String name, JsonNode node, List<byte[]> to) {
@@ -153,9 +155,9 @@ final class JsonToRespTranslator {
     /** A value as kv.set reads it. Bytes can also be given in the form in which results show them. */
     static byte[] value(JsonNode node, NativeByteString scratch) {
         if (isBase64(node)) {
-            ValueJson.read(JsonObjectReader.of(node), scratch);
+            ValueJsonCodec.read(JsonObjectReader.of(node), scratch);
         } else {
-            ValueJson.read(node, scratch);
+            ValueJsonCodec.read(node, scratch);
         }
         return scratch.toArray();
     }

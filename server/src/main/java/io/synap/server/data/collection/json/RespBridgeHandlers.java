@@ -4,7 +4,7 @@ import io.synap.engine.family.DataTypeStore.Kind;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -14,9 +14,9 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
-import io.synap.server.core.dispatch.LogFullException;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.node.IdempotentRequestExecutor;
@@ -123,7 +123,7 @@ public final class RespBridgeHandlers {
             }
             new RespToJsonTranslator(out, row, arguments, scratch).write(value);
         };
-        long waitMillis = spec.waits() ? payload.integer(CommonFields.WAIT_MS, 0) : 0;
+        long waitMillis = spec.waits() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
         if (waitMillis > 0 && !access.isInTransaction()) {
             call.poll(Kind.KEY, arguments.keys(), waitMillis, (out, last) -> attempt(job, out, last, writer));
         } else {
@@ -264,7 +264,7 @@ public final class RespBridgeHandlers {
                     .sum();
         }
         if (!access.hasLogSpace(bytes)) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
         return sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), () -> {
             List<byte[]> replies = new ArrayList<>();

@@ -1,14 +1,14 @@
 package io.synap.server.data.collection.json;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.DoubleText;
-import io.synap.protocol.table.FieldType;
+import io.synap.protocol.resp.DoubleTextCodec;
+import io.synap.protocol.table.RespArgumentType;
 import io.synap.protocol.table.RespCommandMapping;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -84,7 +84,7 @@ final class RespToJsonTranslator {
             case '#' -> out.flag(value.text().equals("t"));
             case '-' -> out.beginObject().name("error").text(value.text()).endObject();
             case '%', '*' -> elements(out, value);
-            default -> ValueJson.bare(out, value.address(), value.length());
+            default -> ValueJsonCodec.bare(out, value.address(), value.length());
         }
     }
 
@@ -113,7 +113,7 @@ final class RespToJsonTranslator {
 
     /** JSON has no infinite numbers, so they are text. */
     private static void number(ResultEncoder out, RespReplyTree value) {
-        double number = value.isNull() ? 0 : DoubleText.parse(value.address(), value.length());
+        double number = value.isNull() ? 0 : DoubleTextCodec.parse(value.address(), value.length());
         if (value.isNull()) {
             out.nullValue();
         } else if (!Double.isFinite(number)) {
@@ -127,10 +127,11 @@ final class RespToJsonTranslator {
 
     private void given(String name) {
         byte[] given = arguments.of(name).getFirst();
-        if (row.fields().stream().anyMatch(field -> field.name().equals(name) && field.type() == FieldType.INTEGER)) {
+        if (row.fields().stream()
+                .anyMatch(field -> field.name().equals(name) && field.type() == RespArgumentType.INTEGER)) {
             out.number(integer(given));
         } else {
-            ValueJson.bareOrNull(out, scratch.set(given));
+            ValueJsonCodec.bareOrNull(out, scratch.set(given));
         }
     }
 

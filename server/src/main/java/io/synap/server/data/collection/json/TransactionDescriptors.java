@@ -1,7 +1,8 @@
 package io.synap.server.data.collection.json;
 
-import static io.synap.protocol.command.CommonFields.MESSAGE;
-import static io.synap.protocol.command.CommonFields.SUCCESS;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommonCommandFields.MESSAGE;
+import static io.synap.protocol.command.CommonCommandFields.SUCCESS;
 import static io.synap.protocol.command.Field.array;
 import static io.synap.protocol.command.Field.flag;
 import static io.synap.protocol.command.Field.map;
@@ -11,7 +12,6 @@ import static io.synap.protocol.command.JsonType.ANY;
 import static io.synap.protocol.command.JsonType.INTEGER;
 import static io.synap.protocol.command.JsonType.STRING;
 import static io.synap.protocol.command.JsonType.mapOf;
-import static io.synap.protocol.command.Route.post;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;

@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
@@ -22,7 +22,7 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -227,7 +227,7 @@ final class TransactionHandlers {
         OpenTransactionRegistry.OpenTransaction own = open.take(owner, access.now());
         try {
             execute(call, own.steps, own.watched, Map.of(), false);
-        } catch (LogFullException | ShardBusyException later) {
+        } catch (WalFullException | ShardBusyException later) {
             open.giveBack(owner, own);
             throw later;
         } catch (ShardNotServedException away) {
@@ -246,7 +246,7 @@ final class TransactionHandlers {
                 .mapToLong(step -> OpenTransactionRegistry.bytesOf(step.payload()))
                 .sum();
         if (!access.hasLogSpace(bytes + IdempotentRequestExecutor.LOG_BYTES)) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
         List<PlannedStep> planned =
                 steps.stream().map(step -> plan(step, counts)).toList();
@@ -402,7 +402,7 @@ final class TransactionHandlers {
                 ResourceAccessFilter.of(spec, loop.current().identity().rights());
         names.forEach(name -> allowed.require(scratch.set(name)));
         // The estimate counts two bytes for a character.
-        long growth = spec.has(CommandFlag.DENYOOM) ? OpenTransactionRegistry.bytesOf(step.payload()) / 2 : 0;
+        long growth = spec.has(RedisCommandFlag.DENYOOM) ? OpenTransactionRegistry.bytesOf(step.payload()) / 2 : 0;
         return new PlannedStep(command, spec, payload, names, rows.shards(names), growth);
     }
 

@@ -5,8 +5,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -71,7 +71,7 @@ record TransactionStepCall(
     }
 
     @Override
-    public void defer(IncrementalReply slice) {
+    public void defer(SlicedReplyWriter slice) {
         while (!slice.write(out)) {
             ensureCapacity(0);
         }

@@ -1,6 +1,6 @@
 package io.synap.server.data.collection.sorted;
 
-import static io.synap.protocol.command.CommandFlag.DENYOOM;
+import static io.synap.protocol.command.RedisCommandFlag.DENYOOM;
 
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;

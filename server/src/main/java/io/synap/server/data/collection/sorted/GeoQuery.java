@@ -2,7 +2,7 @@ package io.synap.server.data.collection.sorted;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -186,7 +186,7 @@ final class GeoQuery {
     }
 
     private static double length(RespCommandContext request, int at, String name) {
-        double length = DoubleText.parse(request.address(at), request.length(at));
+        double length = DoubleTextCodec.parse(request.address(at), request.length(at));
         if (Double.isNaN(length)) {
             throw CollectionArgumentParser.error("need numeric " + name);
         }

@@ -5,7 +5,7 @@ import static io.synap.server.data.collection.CollectionAccessor.locked;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -138,7 +138,7 @@ final class RespGeoCommands {
 
     private static String fixed(double number, int places) {
         if (Double.isInfinite(number)) {
-            return DoubleText.of(number);
+            return DoubleTextCodec.of(number);
         }
         return (Math.copySign(1, number) < 0 ? "-" : "")
                 + rounded(Math.abs(number), places).toPlainString();

@@ -7,7 +7,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionAccessor;
@@ -191,9 +191,9 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     private static double number(long weight, int length) {
-        double score = length < 0 ? 0 : DoubleText.parseLeniently(weight, length);
+        double score = length < 0 ? 0 : DoubleTextCodec.parseLeniently(weight, length);
         // Only the word is an infinity here, not a number that is too large.
-        if (Double.isNaN(Double.isInfinite(score) ? DoubleText.parse(weight, length) : score)) {
+        if (Double.isNaN(Double.isInfinite(score) ? DoubleTextCodec.parse(weight, length) : score)) {
             throw CollectionArgumentParser.error("One or more scores can't be converted into double");
         }
         return score;

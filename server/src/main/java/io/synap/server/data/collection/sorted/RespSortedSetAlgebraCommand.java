@@ -4,7 +4,7 @@ import static io.synap.protocol.operation.ValueType.SORTED_SET;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
@@ -129,7 +129,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         boolean weighs = kind != Kind.ZDIFF && result != Result.COUNTED;
         if (weighs && rest >= inputs.size() && request.is(at, "WEIGHTS")) {
             for (int i = 0; i < inputs.size(); i++) {
-                double weight = DoubleText.parse(request.address(at + 1 + i), request.length(at + 1 + i));
+                double weight = DoubleTextCodec.parse(request.address(at + 1 + i), request.length(at + 1 + i));
                 if (Double.isNaN(weight)) {
                     throw CollectionArgumentParser.error("weight value is not a float");
                 }

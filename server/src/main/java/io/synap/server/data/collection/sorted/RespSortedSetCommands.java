@@ -13,11 +13,11 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.CollectionOperationWriter;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.ItemReplyFormat;
+import io.synap.server.data.collection.CollectionItemWriter;
 import io.synap.server.data.collection.MultiKeyPop;
 import io.synap.server.data.collection.RangeReplyWriter;
 import io.synap.server.data.collection.RespCollectionScanCommand;
@@ -28,20 +28,20 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** The commands on single members of sorted sets, and the pops. Confined to one event loop. */
 public final class RespSortedSetCommands {
-    static final ItemReplyFormat MEMBER_AND_SCORE = (item, reply) -> {
-        ItemReplyFormat.MEMBER.write(item, reply);
+    static final CollectionItemWriter MEMBER_AND_SCORE = (item, reply) -> {
+        CollectionItemWriter.MEMBER.write(item, reply);
         reply.real(item.score());
     };
 
-    static final ItemReplyFormat PAIR = (item, reply) -> {
+    static final CollectionItemWriter PAIR = (item, reply) -> {
         reply.array(2);
         MEMBER_AND_SCORE.write(item, reply);
     };
 
     /** ZSCAN has no doubles in RESP3. */
-    private static final ItemReplyFormat MEMBER_AND_TEXT = (item, reply) -> {
-        ItemReplyFormat.MEMBER.write(item, reply);
-        reply.bulk(DoubleText.of(item.score()));
+    private static final CollectionItemWriter MEMBER_AND_TEXT = (item, reply) -> {
+        CollectionItemWriter.MEMBER.write(item, reply);
+        reply.bulk(DoubleTextCodec.of(item.score()));
     };
 
     // The options of ZADD that are no conditions of its operation.
@@ -95,7 +95,7 @@ public final class RespSortedSetCommands {
 
     /** @throws SynapException NOT_FLOAT */
     static double number(RespCommandContext request, int index) {
-        double number = DoubleText.parse(request.address(index), request.length(index));
+        double number = DoubleTextCodec.parse(request.address(index), request.length(index));
         if (Double.isNaN(number)) {
             throw new SynapException(ErrorCode.NOT_FLOAT);
         }
@@ -238,9 +238,9 @@ public final class RespSortedSetCommands {
     }
 
     /** Begins a list of members, and returns the format of each. With their scores they are pairs in RESP3, and flat in RESP2. */
-    static ItemReplyFormat beginList(RespReplyEncoder reply, long members, boolean withScores) {
+    static CollectionItemWriter beginList(RespReplyEncoder reply, long members, boolean withScores) {
         reply.array(Math.toIntExact(withScores && !reply.isResp3() ? 2 * members : members));
-        return !withScores ? ItemReplyFormat.MEMBER : reply.isResp3() ? PAIR : MEMBER_AND_SCORE;
+        return !withScores ? CollectionItemWriter.MEMBER : reply.isResp3() ? PAIR : MEMBER_AND_SCORE;
     }
 
     private void pop(RespCommandContext request, boolean lowest) {
@@ -290,7 +290,7 @@ public final class RespSortedSetCommands {
             CollectionCursor items,
             long count,
             boolean lowest,
-            ItemReplyFormat format) {
+            CollectionItemWriter format) {
         if (count > 0) {
             long size = items.size();
             RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, format);

@@ -2,9 +2,9 @@ package io.synap.server.data.collection.sorted;
 
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.ItemReplyFormat;
+import io.synap.server.data.collection.CollectionItemWriter;
 import io.synap.server.data.collection.RangeReplyWriter;
 import io.synap.server.transport.resp.RespCommandContext;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +104,7 @@ final class SortedSetRangeQuery {
 
     private static double score(RespCommandContext request, int end) {
         int skipped = mark(request, end) == '(' ? 1 : 0;
-        double score = DoubleText.parseLeniently(request.address(end) + skipped, request.length(end) - skipped);
+        double score = DoubleTextCodec.parseLeniently(request.address(end) + skipped, request.length(end) - skipped);
         if (Double.isNaN(score)) {
             throw CollectionArgumentParser.error("min or max is not a float");
         }
@@ -158,7 +158,7 @@ final class SortedSetRangeQuery {
 
     /** Replies with the selected members. */
     void reply(RespCommandContext request, CollectionCursor items) {
-        ItemReplyFormat format = RespSortedSetCommands.beginList(request.reply(), count, withScores);
+        CollectionItemWriter format = RespSortedSetCommands.beginList(request.reply(), count, withScores);
         RangeReplyWriter.reply(request, items, reversed ? first + count - 1 : first, count, reversed, format);
     }
 }

@@ -7,11 +7,11 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The causation_id of an event is the global id of its cause. The search is depth-first; the cursor contains the path to the
  * last event.
  */
-final class CausationTreeSearch implements IncrementalReply {
+final class CausationTreeSearch implements SlicedReplyWriter {
     static final int DEPTH_MAX = 64;
     private static final int TURN_STEPS = 256;
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
@@ -118,7 +118,7 @@ final class CausationTreeSearch implements IncrementalReply {
         } else {
             cause.place = next;
         }
-        EventCopyBuffer batch = store.batch();
+        StreamEventCopyBuffer batch = store.batch();
         if (batch.count() > 0) {
             String id = label.id(batch.offset(0));
             // Events that cause each other would repeat without end.
@@ -129,7 +129,7 @@ final class CausationTreeSearch implements IncrementalReply {
         batch.clear();
     }
 
-    private void write(ResultEncoder out, EventCopyBuffer batch, String id) {
+    private void write(ResultEncoder out, StreamEventCopyBuffer batch, String id) {
         int before = out.size();
         out.beginObject();
         store.json().members(out, label, batch, 0, Data.NATURAL);

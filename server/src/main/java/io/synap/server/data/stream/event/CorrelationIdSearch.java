@@ -8,12 +8,12 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ public final class CorrelationIdSearch {
     }
 
     /** A page that is written in slices. */
-    private final class Page implements IncrementalReply {
+    private final class Page implements SlicedReplyWriter {
         private final ResourceAccessFilter allowed;
         private final byte[] correlation;
         private final int limit;
@@ -145,7 +145,7 @@ public final class CorrelationIdSearch {
             if (away) {
                 return;
             }
-            EventCopyBuffer batch = store.batch();
+            StreamEventCopyBuffer batch = store.batch();
             for (int i = 0; i < batch.count(); i++) {
                 RoomIdentity label = labels.get(i);
                 if (only == null || only.equals(label)) {

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
@@ -35,7 +35,7 @@ public final class EventCorrelationHandlers {
         if (correlation == null) {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
-        causes.everywhere(call, correlation, query.textOrNull(CommonFields.CURSOR), store.limit(query));
+        causes.everywhere(call, correlation, query.textOrNull(CommonCommandFields.CURSOR), store.limit(query));
     }
 
     private void descendants(CommandCall call) {
@@ -47,7 +47,7 @@ public final class EventCorrelationHandlers {
         store.with(room -> requireExisted(room, place));
         RequestParameters query = call.arguments();
         CausationTreeSearch all = new CausationTreeSearch(
-                store, call.allowed(), event, query.textOrNull(CommonFields.CURSOR), store.limit(query));
+                store, call.allowed(), event, query.textOrNull(CommonCommandFields.CURSOR), store.limit(query));
         var _ = ListPagination.begin(call);
         if (!all.write(call.out())) {
             call.defer(all);

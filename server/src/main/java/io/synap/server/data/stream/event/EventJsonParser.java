@@ -5,11 +5,11 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EventFields;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.core.value.ValueJson;
+import io.synap.server.core.value.ValueJsonCodec;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamService;
@@ -29,18 +29,18 @@ import org.jspecify.annotations.Nullable;
 public final class EventJsonParser {
 
     private static final int[] METADATA = {
-        EventFields.CORRELATION_ID,
-        EventFields.CAUSATION_ID,
-        EventFields.REQUEST_ID,
-        EventFields.USER_ID,
-        EventFields.SOURCE,
-        EventFields.VERSION,
-        EventFields.AGGREGATE_ID,
-        EventFields.AGGREGATE_TYPE
+        StreamEventFieldFormat.CORRELATION_ID,
+        StreamEventFieldFormat.CAUSATION_ID,
+        StreamEventFieldFormat.REQUEST_ID,
+        StreamEventFieldFormat.USER_ID,
+        StreamEventFieldFormat.SOURCE,
+        StreamEventFieldFormat.VERSION,
+        StreamEventFieldFormat.AGGREGATE_ID,
+        StreamEventFieldFormat.AGGREGATE_TYPE
     };
 
     private static final Set<String> METADATA_NAMES =
-            Arrays.stream(METADATA).mapToObj(EventFields::name).collect(Collectors.toUnmodifiableSet());
+            Arrays.stream(METADATA).mapToObj(StreamEventFieldFormat::name).collect(Collectors.toUnmodifiableSet());
 
     private static final int FIELDS_MAX = 1024;
 
@@ -64,9 +64,9 @@ public final class EventJsonParser {
     void add(JsonObjectReader event, boolean published, @Nullable String traceparent) {
         beginEvent(event);
         count = 0;
-        put(EventFields.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
+        put(StreamEventFieldFormat.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
         data(event);
-        put(EventFields.KEY, event, StreamDescriptors.KEY.name());
+        put(StreamEventFieldFormat.KEY, event, StreamDescriptors.KEY.name());
         headers(event, traceparent);
         metadata(event, published);
         others(event);
@@ -84,9 +84,9 @@ public final class EventJsonParser {
         if (!(given instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
-        boolean traced = traceparent != null && !headers.has(Tracing.HEADER);
-        ValueJson.read(traced ? headers.deepCopy().put(Tracing.HEADER, traceparent) : headers, value);
-        rooms.field(EventFields.HEADERS, value);
+        boolean traced = traceparent != null && !headers.has(RequestTracer.HEADER);
+        ValueJsonCodec.read(traced ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
+        rooms.field(StreamEventFieldFormat.HEADERS, value);
         count += own ? 1 : 0;
     }
 
@@ -110,7 +110,7 @@ public final class EventJsonParser {
     }
 
     private void put(int code, JsonNode content) {
-        ValueJson.read(content, value);
+        ValueJsonCodec.read(content, value);
         put(code);
     }
 
@@ -131,9 +131,9 @@ public final class EventJsonParser {
             } catch (IllegalArgumentException wrong) {
                 throw JsonObjectReader.invalid("field 'data_base64' is not base64");
             }
-            put(EventFields.DATA);
+            put(StreamEventFieldFormat.DATA);
         } else if (data != null) {
-            put(data.isTextual() ? EventFields.DATA_TEXT : EventFields.DATA, data);
+            put(data.isTextual() ? StreamEventFieldFormat.DATA_TEXT : StreamEventFieldFormat.DATA, data);
         }
     }
 
@@ -143,7 +143,7 @@ public final class EventJsonParser {
             nested.only(METADATA_NAMES);
         }
         for (int code : METADATA) {
-            String field = EventFields.name(code);
+            String field = StreamEventFieldFormat.name(code);
             JsonObjectReader holder = nested.has(field) ? nested : event;
             if (!holder.has(field)) {
                 continue;
@@ -166,7 +166,7 @@ public final class EventJsonParser {
         }
         for (Map.Entry<String, JsonNode> each : others.properties()) {
             name.set(each.getKey());
-            ValueJson.read(each.getValue(), value);
+            ValueJsonCodec.read(each.getValue(), value);
             rooms.field(name, value);
             count++;
         }

@@ -1,14 +1,14 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.Utf8;
-import io.synap.server.core.value.ValueJson;
-import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.core.value.ValueJsonCodec;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
 
 /**
@@ -33,42 +33,42 @@ public final class EventJsonWriter {
         OCTETS
     }
 
-    private static final int SHOWN_APART = bit(EventFields.EVENT)
-            | bit(EventFields.DATA)
-            | bit(EventFields.DATA_TEXT)
-            | bit(EventFields.KEY)
-            | bit(EventFields.HEADERS);
+    private static final int SHOWN_APART = bit(StreamEventFieldFormat.EVENT)
+            | bit(StreamEventFieldFormat.DATA)
+            | bit(StreamEventFieldFormat.DATA_TEXT)
+            | bit(StreamEventFieldFormat.KEY)
+            | bit(StreamEventFieldFormat.HEADERS);
 
-    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeByteString scratch = new NativeByteString();
     private long fields;
     private int fieldsLength;
 
     /** Writes one event of a batch. */
-    void write(ResultEncoder out, RoomIdentity room, EventCopyBuffer batch, int index, Data form) {
+    void write(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
         out.beginObject();
         members(out, room, batch, index, form);
         out.endObject();
     }
 
     /** Writes the members of an event into an object to which the caller adds others. */
-    public void members(ResultEncoder out, RoomIdentity room, EventCopyBuffer batch, int index, Data form) {
+    public void members(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
         fields = batch.fields(index);
         fieldsLength = batch.fieldsLength(index);
         out.name("id").text(room.id(batch.offset(index)));
         out.name("stream_id").text(StreamIdCodec.text(batch.millis(index), batch.sequence(index)));
         out.name("offset").number(batch.offset(index));
         out.name("room").text(room.name());
-        if (seek(EventFields.EVENT)) {
+        if (seek(StreamEventFieldFormat.EVENT)) {
             member(out, "event");
         } else {
             out.name("event").nullValue();
         }
-        if (seek(EventFields.KEY)) {
+        if (seek(StreamEventFieldFormat.KEY)) {
             member(out, "key");
         }
         data(out, form);
-        if (seek(EventFields.HEADERS)) {
+        if (seek(StreamEventFieldFormat.HEADERS)) {
             headers(out);
         }
         out.name("timestamp").number(batch.time(index));
@@ -85,7 +85,7 @@ public final class EventJsonWriter {
         }
     }
 
-    private EventFieldCursor begin() {
+    private StreamEventFieldCursor begin() {
         return cursor.of(fields, fieldsLength);
     }
 
@@ -94,24 +94,24 @@ public final class EventJsonWriter {
     }
 
     private void data(ResultEncoder out, Data form) {
-        boolean plain = seek(EventFields.DATA);
-        boolean string = !plain && seek(EventFields.DATA_TEXT);
+        boolean plain = seek(StreamEventFieldFormat.DATA);
+        boolean string = !plain && seek(StreamEventFieldFormat.DATA_TEXT);
         boolean present = plain || string;
         long value = present ? cursor.valueAddress() : 0;
         int length = present ? cursor.valueLength() : 0;
         if (form == Data.OCTETS) {
             out.name("data").beginArray();
             if (present) {
-                scratch.set(ValueJson.document(value, length, string));
+                scratch.set(ValueJsonCodec.document(value, length, string));
                 out.octets(scratch.address(), scratch.length());
             }
             out.endArray();
         } else if (!present) {
             out.name("data").nullValue();
         } else if (plain && Utf8.isValid(value, length)) {
-            ValueJson.natural(out.name("data"), value, length);
+            ValueJsonCodec.natural(out.name("data"), value, length);
         } else {
-            ValueJson.named(out, "data", value, length);
+            ValueJsonCodec.named(out, "data", value, length);
         }
     }
 
@@ -135,7 +135,7 @@ public final class EventJsonWriter {
             int code = cursor.code();
             if (code != 0 && (seen & bit(code)) == 0) {
                 seen |= bit(code);
-                member(out, EventFields.name(code));
+                member(out, StreamEventFieldFormat.name(code));
             }
         }
         out.endObject();
@@ -156,7 +156,7 @@ public final class EventJsonWriter {
                 any = true;
             }
             out.beginObject();
-            ValueJson.named(out, "name", cursor.nameAddress(), cursor.nameLength());
+            ValueJsonCodec.named(out, "name", cursor.nameAddress(), cursor.nameLength());
             member(out, "value");
             out.endObject();
         }
@@ -167,7 +167,7 @@ public final class EventJsonWriter {
 
     /** Writes the value at the cursor under a name. */
     private void member(ResultEncoder out, String as) {
-        ValueJson.named(out, as, cursor.valueAddress(), cursor.valueLength());
+        ValueJsonCodec.named(out, as, cursor.valueAddress(), cursor.valueLength());
     }
 
     private static int bit(int code) {

@@ -2,7 +2,7 @@ package io.synap.server.data.stream.event;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.value.JsonObjectReader;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class JsonEventAppender {
     private final StreamServiceAdapter store;
     private final EventJsonParser input;
-    private final ValueSink keepId = this::keepId;
+    private final OperationResultSink keepId = this::keepId;
     private long[] millis = new long[16];
     private long[] sequences = new long[16];
     private int count;

@@ -1,13 +1,13 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.StorageEngine;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
@@ -65,9 +65,9 @@ public final class PartitionEventCodec {
     public void answer(CommandCall call, Partition partition, long from, long waitMillis, boolean octets) {
         store.room.set(partition.room());
         Counting item = new Counting(partition, octets ? Data.OCTETS : Data.NATURAL);
-        new EventPageLongPoll(
+        new StreamPageLongPoll(
                         store,
-                        new EventPageStart.Offset(from),
+                        new StreamPageStart.Offset(from),
                         false,
                         Math.min(store.limit(call.arguments()), PAGE_EVENTS_MAX),
                         item,
@@ -88,7 +88,7 @@ public final class PartitionEventCodec {
     }
 
     /** Writes and counts events, with the additional members that the hivellm/synap-compatible API has in topics. */
-    private final class Counting implements EventPageWriter.Item {
+    private final class Counting implements StreamPageWriter.Item {
         private final Partition partition;
         private final Data form;
         private int count;
@@ -99,10 +99,10 @@ public final class PartitionEventCodec {
         }
 
         @Override
-        public void write(ResultEncoder out, RoomIdentity room, EventCopyBuffer batch, int index) {
+        public void write(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index) {
             out.beginObject();
             store.json().members(out, room, batch, index, form);
-            store.json().again(out, EventFields.EVENT, "event_type");
+            store.json().again(out, StreamEventFieldFormat.EVENT, "event_type");
             out.name("topic").text(partition.topic());
             out.name("partition_id").number(partition.number());
             out.endObject();

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
@@ -32,7 +32,7 @@ public final class RespStreamCommands {
     private final StreamTrimArguments options = new StreamTrimArguments();
     private final StreamIdCodec start = new StreamIdCodec();
     private final StreamIdCodec end = new StreamIdCodec();
-    private final ValueSink added = this::keepId;
+    private final OperationResultSink added = this::keepId;
     private long addedMillis;
     private long addedSequence;
 

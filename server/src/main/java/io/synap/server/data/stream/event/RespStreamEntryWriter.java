@@ -1,13 +1,13 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.engine.memory.LargeValue;
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.resp.RespText;
-import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.lang.foreign.Arena;
@@ -39,18 +39,18 @@ public final class RespStreamEntryWriter {
     /** The same for a predefined name as a bulk string. */
     private static final int NAME_BYTES = 24;
 
-    private static final int[] NAME_LENGTHS = new int[EventFields.codes()];
+    private static final int[] NAME_LENGTHS = new int[StreamEventFieldFormat.codes()];
     private static final long NAMES =
             Arena.global().allocate((long) NAME_BYTES * NAME_LENGTHS.length).address();
 
     static {
         for (int code = 1; code < NAME_LENGTHS.length; code++) {
             long at = NAMES + (long) NAME_BYTES * code;
-            NAME_LENGTHS[code] = (int) (putBulk(at, EventFields.name(code)) - at);
+            NAME_LENGTHS[code] = (int) (putBulk(at, StreamEventFieldFormat.name(code)) - at);
         }
     }
 
-    private final EventFieldCursor cursor = new EventFieldCursor();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeBuffer scratch = new NativeBuffer(1024);
 
     /** The first bytes of events of one millisecond; consecutive events often share them. */
@@ -65,7 +65,7 @@ public final class RespStreamEntryWriter {
      *
      * @param retain retains the fields of a large event, see {@link StoredStreamEvent#isLarge}
      */
-    void event(RespReplyEncoder reply, long event, LongFunction<LargeValue> retain) {
+    void event(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int fields = StoredStreamEvent.fieldCount(event);
         int length = StoredStreamEvent.fieldsLength(event);
         cursor.of(event);
@@ -82,7 +82,7 @@ public final class RespStreamEntryWriter {
     }
 
     /** Writes one event of a batch. */
-    public void event(RespReplyEncoder reply, EventCopyBuffer batch, int index) {
+    public void event(RespReplyEncoder reply, StreamEventCopyBuffer batch, int index) {
         int length = batch.fieldsLength(index);
         cursor.of(batch.fields(index), length);
         write(reply, batch.millis(index), batch.sequence(index), batch.fieldCount(index), length);
@@ -193,7 +193,7 @@ public final class RespStreamEntryWriter {
         reply.bulk(address, length);
     }
 
-    private void value(RespReplyEncoder reply, long event, LongFunction<LargeValue> retain) {
+    private void value(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int length = cursor.valueLength();
         if (length > COPIED_BYTES_MAX) {
             reply.large(retain.apply(event), cursor.valuePosition(), length);

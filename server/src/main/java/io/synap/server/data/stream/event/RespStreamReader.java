@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.event;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.family.ValueSink;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -37,9 +37,9 @@ public final class RespStreamReader {
 
     private final RespStreamEntryWriter events = new RespStreamEntryWriter();
     private final NativeByteString name = new NativeByteString();
-    private final LongFunction<LargeValue> retain = this::retain;
-    private final ValueSink write = this::write;
-    private final ValueSink count = this::count;
+    private final LongFunction<LargeValueHandle> retain = this::retain;
+    private final OperationResultSink write = this::write;
+    private final OperationResultSink count = this::count;
     private @Nullable ShardStreamStore space;
     private @Nullable RespReplyEncoder target;
     private int counted;
@@ -223,7 +223,7 @@ public final class RespStreamReader {
         }
     }
 
-    private LargeValue retain(long event) {
+    private LargeValueHandle retain(long event) {
         return Objects.requireNonNull(space).retainLarge(event);
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.data.stream.event;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.NameFormatter;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,7 +21,7 @@ public record RoomIdentity(String name, long epoch) {
 
     /** A room's name as text. */
     public static String text(byte[] name) {
-        return NameFormatter.of(name);
+        return BinaryNameEscaper.of(name);
     }
 
     /** The reverse of {@link #text}, for the bytes of a text. */

@@ -1,6 +1,6 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
@@ -49,7 +49,7 @@ public record RoomStatsSnapshot(
                 access.isInternalRoom(room.name()));
     }
 
-    private static long consumed(@Nullable RoomGroups groups) {
+    private static long consumed(@Nullable RoomConsumerGroups groups) {
         long consumed = 0;
         if (groups != null) {
             for (SharedConsumerGroup group : groups.all()) {

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.StreamOperation.EventId;
@@ -87,13 +87,13 @@ public final class StreamEventHandlers {
         }
         reject(query, "without correlation_id", "cursor");
         boolean back = query.flag(StreamDescriptors.REVERSE);
-        long wait = IntegerArguments.millis(query, CommonFields.WAIT_MS);
+        long wait = IntegerArguments.millis(query, CommonCommandFields.WAIT_MS);
         if (back && wait > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
-        new EventPageLongPoll(
+        new StreamPageLongPoll(
                         store,
-                        EventPageStart.parse(query.textOrNull(StreamDescriptors.FROM), back)
+                        StreamPageStart.parse(query.textOrNull(StreamDescriptors.FROM), back)
                                 .by(store.access()),
                         back,
                         limit,

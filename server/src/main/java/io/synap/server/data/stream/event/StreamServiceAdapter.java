@@ -14,15 +14,15 @@ import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.dispatch.LogFullException;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.topic.TopicService;
@@ -44,7 +44,7 @@ public final class StreamServiceAdapter {
     private final CommandLimits limits;
     private final StorageEngine engine;
     private final EventJsonWriter json = new EventJsonWriter();
-    private final EventCopyBuffer batch;
+    private final StreamEventCopyBuffer batch;
     private final NativeByteString other = new NativeByteString();
 
     /** @param topics deletes exclusive groups with their room */
@@ -55,7 +55,7 @@ public final class StreamServiceAdapter {
             CommandLimits limits,
             StorageEngine engine) {
         this.commands = commands;
-        this.batch = new EventCopyBuffer(commands.access());
+        this.batch = new StreamEventCopyBuffer(commands.access());
         this.topics = topics;
         this.bounds = bounds;
         this.limits = limits;
@@ -84,7 +84,7 @@ public final class StreamServiceAdapter {
     }
 
     /** The events that were read last; the caller clears the batch after it has written them. */
-    EventCopyBuffer batch() {
+    StreamEventCopyBuffer batch() {
         return batch;
     }
 
@@ -159,11 +159,11 @@ public final class StreamServiceAdapter {
     /**
      * Checks that the log has capacity for an operation of this size, without the room's name.
      *
-     * @throws LogFullException to repeat the command when it has
+     * @throws WalFullException to repeat the command when it has
      */
     public void requireLogCapacity(long bytes) {
         if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
     }
 

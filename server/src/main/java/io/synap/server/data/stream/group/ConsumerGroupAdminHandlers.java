@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
@@ -16,8 +16,8 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDescriptors;
-import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamPageStart;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,14 +49,14 @@ public final class ConsumerGroupAdminHandlers {
         RequestParameters arguments = call.arguments();
         int limit = store.rooms.limit(arguments);
         String room = RoomIdentity.text(store.room().toArray());
-        String cursor = arguments.textOrNull(CommonFields.CURSOR);
+        String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         byte[] after = cursor == null || cursor.isEmpty() ? null : cursor.getBytes(StandardCharsets.UTF_8);
-        List<SharedGroupSnapshot> found = new ArrayList<>();
+        List<SharedGroupStatus> found = new ArrayList<>();
         boolean more = true;
         while (more && found.size() < limit) {
             byte[] from = after;
             int most = Math.min(SLICE_GROUPS, limit - found.size());
-            List<SharedGroupSnapshot> slice =
+            List<SharedGroupStatus> slice =
                     store.commands().inspectAll(store.room(), groups -> slice(groups, from, most));
             found.addAll(slice);
             more = slice.size() == most;
@@ -67,14 +67,14 @@ public final class ConsumerGroupAdminHandlers {
         ListPagination.end(out, limit, more ? found.getLast().name() : null);
     }
 
-    private List<SharedGroupSnapshot> slice(@Nullable RoomGroups groups, byte @Nullable [] after, int most) {
-        List<SharedGroupSnapshot> slice = new ArrayList<>();
+    private List<SharedGroupStatus> slice(@Nullable RoomConsumerGroups groups, byte @Nullable [] after, int most) {
+        List<SharedGroupStatus> slice = new ArrayList<>();
         if (groups != null) {
             for (SharedConsumerGroup each : groups.after(after)) {
                 if (slice.size() == most) {
                     break;
                 }
-                slice.add(SharedGroupSnapshot.of(each, store.commands().access()));
+                slice.add(SharedGroupStatus.of(each, store.commands().access()));
             }
         }
         return slice;
@@ -89,11 +89,10 @@ public final class ConsumerGroupAdminHandlers {
         }
         boolean present = store.exists();
         boolean exclusive = store.isExclusive();
-        if (present ? EXCLUSIVE.equals(type) : exclusive && SharedGroupSnapshot.SHARED.equals(type)) {
+        if (present ? EXCLUSIVE.equals(type) : exclusive && SharedGroupStatus.SHARED.equals(type)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
-                    "the room has a group of that name, which is "
-                            + (present ? SharedGroupSnapshot.SHARED : EXCLUSIVE));
+                    "the room has a group of that name, which is " + (present ? SharedGroupStatus.SHARED : EXCLUSIVE));
         }
         if (exclusive || EXCLUSIVE.equals(type)) {
             exclusive(call).put(call, store.room(), store.group);
@@ -131,12 +130,12 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private Start start(@Nullable String from) {
-        EventPageStart start =
-                EventPageStart.parse(from, false).by(store.commands().access());
-        if (start.equals(EventPageStart.FIRST)) {
+        StreamPageStart start =
+                StreamPageStart.parse(from, false).by(store.commands().access());
+        if (start.equals(StreamPageStart.FIRST)) {
             return new Start.First();
         }
-        if (start.equals(EventPageStart.LAST)) {
+        if (start.equals(StreamPageStart.LAST)) {
             return new Start.Last();
         }
         return new Start.At(store.rooms.with(start::forwards));
@@ -158,8 +157,8 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private void show(CommandCall call) {
-        SharedGroupSnapshot facts = store.with(
-                group -> SharedGroupSnapshot.of(group, store.commands().access()));
+        SharedGroupStatus facts =
+                store.with(group -> SharedGroupStatus.of(group, store.commands().access()));
         facts.write(call.out(), RoomIdentity.text(store.room().toArray()));
     }
 

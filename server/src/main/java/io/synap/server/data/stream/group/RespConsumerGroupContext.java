@@ -1,6 +1,6 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
@@ -20,11 +20,11 @@ public final class RespConsumerGroupContext {
     private final SharedGroupService commands;
     private final RespStreamReader reader;
     private final DataNode node;
-    private final DeliveryCopyBuffer batch;
+    private final GroupDeliveryCopyBuffer batch;
 
     public RespConsumerGroupContext(SharedGroupService commands, RespStreamReader reader, DataNode node) {
         this.commands = commands;
-        this.batch = new DeliveryCopyBuffer(commands.access());
+        this.batch = new GroupDeliveryCopyBuffer(commands.access());
         this.reader = reader;
         this.node = node;
     }
@@ -47,7 +47,7 @@ public final class RespConsumerGroupContext {
     }
 
     /** Returns the empty batch, with memory for deliveries of a room's events. */
-    DeliveryCopyBuffer batch(NativeRange room, int countMax) {
+    GroupDeliveryCopyBuffer batch(NativeRange room, int countMax) {
         int shard = HashSlots.shardOf(room.address(), room.length());
         ShardStreamStore space = node.engine().shard(shard).streams();
         batch.begin(space, countMax, commands.limits().readBytesMax());
@@ -56,7 +56,7 @@ public final class RespConsumerGroupContext {
 
     /** A group of the open room; null when there is none. */
     static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, NativeRange group) {
-        RoomGroups groups = room == null ? null : room.groups();
+        RoomConsumerGroups groups = room == null ? null : room.groups();
         return groups == null ? null : groups.find(group.address(), group.length());
     }
 

@@ -113,7 +113,7 @@ final class RespStreamClaimCommands {
     }
 
     private int claim(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
-        DeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
+        GroupDeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
         OperationOutcomes.checked(outcome);
@@ -123,7 +123,7 @@ final class RespStreamClaimCommands {
     }
 
     /** Writes the events that the room still has; returns how many. */
-    private int writePresent(RespReplyEncoder target, DeliveryCopyBuffer batch) {
+    private int writePresent(RespReplyEncoder target, GroupDeliveryCopyBuffer batch) {
         int written = 0;
         for (int i = 0; i < batch.count(); i++) {
             if (batch.isRemoved(i)) {
@@ -158,7 +158,7 @@ final class RespStreamClaimCommands {
         }
         scope.require(call, 1, 2);
         int countMax = (int) Math.min(count, scope.commands().limits().countMax());
-        DeliveryCopyBuffer batch = scope.batch(call.nameAt(1), countMax);
+        GroupDeliveryCopyBuffer batch = scope.batch(call.nameAt(1), countMax);
         OperationOutcome outcome = deliveries.autoClaim(
                 call.nameAt(1), call.argument(2), call.argument(3), idleMillis, id, countMax, justIds, batch);
         if (!call.rejected(outcome)) {
@@ -167,7 +167,7 @@ final class RespStreamClaimCommands {
         batch.clear();
     }
 
-    private void reply(RespReplyEncoder reply, DeliveryCopyBuffer batch) {
+    private void reply(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
         int removed = 0;
         for (int i = 0; i < batch.count(); i++) {
             removed += batch.isRemoved(i) ? 1 : 0;

@@ -2,7 +2,7 @@ package io.synap.server.data.stream.group;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.GroupConsumer;
-import io.synap.engine.stream.PendingEntry;
+import io.synap.engine.stream.PendingStreamEntry;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
@@ -154,7 +154,7 @@ final class RespStreamPendingCommands {
     }
 
     static void id(RespReplyEncoder reply, long pending) {
-        RespStreamEntryWriter.id(reply, PendingEntry.idMillis(pending), PendingEntry.idNumber(pending));
+        RespStreamEntryWriter.id(reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
     }
 
     /** Lists pending events in slices, which keeps the shard locked only briefly. */
@@ -208,19 +208,22 @@ final class RespStreamPendingCommands {
         SharedConsumerGroup of = group;
         RespReplyEncoder reply = target;
         ended = StreamIdCodec.compare(
-                        PendingEntry.idMillis(pending), PendingEntry.idNumber(pending), end.millis(), end.sequence())
+                        PendingStreamEntry.idMillis(pending),
+                        PendingStreamEntry.idNumber(pending),
+                        end.millis(),
+                        end.sequence())
                 > 0;
         if (of == null || reply == null || ended || left == 0) {
             return false;
         }
-        long idle = Math.max(0, now - PendingEntry.deliveredAt(pending));
+        long idle = Math.max(0, now - PendingStreamEntry.deliveredAt(pending));
         if (idle >= idleMillis) {
             GroupConsumer holder = of.holder(pending);
             reply.array(4);
             id(reply, pending);
             reply.bulk(holder == null ? new byte[0] : holder.name());
             reply.integer(idle);
-            reply.integer(PendingEntry.deliveries(pending));
+            reply.integer(PendingStreamEntry.deliveries(pending));
             listed++;
             left--;
         }

@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.group;
 
 import io.synap.engine.stream.GroupConsumer;
-import io.synap.engine.stream.PendingEntry;
-import io.synap.engine.stream.RoomGroups;
+import io.synap.engine.stream.PendingStreamEntry;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
@@ -110,7 +110,7 @@ final class RespXInfoCommand {
     }
 
     private static long groupCount(StreamRoom room) {
-        RoomGroups groups = room.groups();
+        RoomConsumerGroups groups = room.groups();
         return groups == null ? 0 : groups.size();
     }
 
@@ -127,7 +127,7 @@ final class RespXInfoCommand {
         }
         reply.bulk("groups");
         reply.array((int) groupCount(room));
-        RoomGroups groups = room.groups();
+        RoomConsumerGroups groups = room.groups();
         if (groups != null) {
             for (SharedConsumerGroup each : groups.all()) {
                 fullGroup(reply, each, count);
@@ -191,8 +191,8 @@ final class RespXInfoCommand {
                 GroupConsumer holder = group.holder(pending);
                 reply.bulk(holder == null ? new byte[0] : holder.name());
             }
-            reply.integer(reader.access().toWall(PendingEntry.deliveredAt(pending)));
-            reply.integer(PendingEntry.deliveries(pending));
+            reply.integer(reader.access().toWall(PendingStreamEntry.deliveredAt(pending)));
+            reply.integer(PendingStreamEntry.deliveries(pending));
             return true;
         });
     }
@@ -202,7 +202,7 @@ final class RespXInfoCommand {
         StreamRoom room = open(call);
         try {
             reply.array((int) groupCount(room));
-            RoomGroups groups = room.groups();
+            RoomConsumerGroups groups = room.groups();
             if (groups == null) {
                 return;
             }

@@ -175,7 +175,7 @@ final class RespXReadGroupCommand {
         if (request.unread[index] && !hasUnread()) {
             return false;
         }
-        DeliveryCopyBuffer batch = scope.batch(roomName, request.countMax);
+        GroupDeliveryCopyBuffer batch = scope.batch(roomName, request.countMax);
         OperationOutcome outcome = deliver(request, index, batch);
         ErrorCode rejection = outcome.rejection();
         if (rejection != null && !hasOthers) {
@@ -208,7 +208,7 @@ final class RespXReadGroupCommand {
         }
     }
 
-    private OperationOutcome deliver(Request request, int index, DeliveryCopyBuffer batch) {
+    private OperationOutcome deliver(Request request, int index, GroupDeliveryCopyBuffer batch) {
         SharedGroupDeliveryService deliveries = scope.commands().deliveries();
         consumerName.set(request.consumer);
         return request.unread[index]
@@ -223,7 +223,7 @@ final class RespXReadGroupCommand {
                         batch);
     }
 
-    private void write(RespReplyEncoder reply, DeliveryCopyBuffer batch) {
+    private void write(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
         reply.array(batch.count());
         for (int i = 0; i < batch.count(); i++) {
             int event = batch.event(i);

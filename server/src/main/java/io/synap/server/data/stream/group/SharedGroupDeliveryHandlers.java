@@ -2,7 +2,7 @@ package io.synap.server.data.stream.group;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
@@ -57,7 +57,7 @@ public final class SharedGroupDeliveryHandlers {
         String consumer = fields.text(DeliveryFields.CONSUMER);
         byte[] room = store.room().toArray();
         byte[] group = store.group.toArray();
-        long wait = IntegerArguments.millis(fields, CommonFields.WAIT_MS);
+        long wait = IntegerArguments.millis(fields, CommonCommandFields.WAIT_MS);
         LongPollReply attempt = (out, last) -> {
             store.room().set(room);
             store.group.set(group);
@@ -74,7 +74,7 @@ public final class SharedGroupDeliveryHandlers {
     private boolean receive(ResultEncoder out, int most, boolean noAck, long lease, boolean last) {
         store.requireLogCapacity(64);
         RoomIdentity label = store.rooms.with(RoomIdentity::of);
-        DeliveryCopyBuffer batch = store.batch(most);
+        GroupDeliveryCopyBuffer batch = store.batch(most);
         OperationOutcomes.checked(
                 deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch));
         if (batch.count() == 0 && !last) {

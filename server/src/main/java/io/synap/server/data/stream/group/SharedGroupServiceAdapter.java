@@ -24,13 +24,13 @@ public final class SharedGroupServiceAdapter {
 
     private final SharedGroupService commands;
     private final ExclusiveGroupDelegate exclusive;
-    private final DeliveryCopyBuffer batch;
+    private final GroupDeliveryCopyBuffer batch;
 
     public SharedGroupServiceAdapter(
             StreamServiceAdapter rooms, SharedGroupService commands, ExclusiveGroupDelegate exclusive) {
         this.rooms = rooms;
         this.commands = commands;
-        this.batch = new DeliveryCopyBuffer(commands.access());
+        this.batch = new GroupDeliveryCopyBuffer(commands.access());
         this.exclusive = exclusive;
     }
 
@@ -113,7 +113,7 @@ public final class SharedGroupServiceAdapter {
     }
 
     /** Returns the empty batch, with memory for deliveries of the room's events. */
-    DeliveryCopyBuffer batch(int countMax) {
+    GroupDeliveryCopyBuffer batch(int countMax) {
         int shard = HashSlots.shardOf(room().address(), room().length());
         batch.begin(
                 rooms.engine().shard(shard).streams(),

@@ -1,7 +1,7 @@
 package io.synap.server.data.stream.room;
 
 import io.synap.engine.family.OperationOutcome;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
@@ -12,11 +12,11 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
-import io.synap.server.data.stream.event.EventPageLongPoll;
-import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.JsonEventAppender;
 import io.synap.server.data.stream.event.RoomIdentity;
 import io.synap.server.data.stream.event.RoomSettingsJson;
+import io.synap.server.data.stream.event.StreamPageLongPoll;
+import io.synap.server.data.stream.event.StreamPageStart;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.server.data.stream.subscription.RoomSubscriptionSource;
 import java.util.ArrayList;
@@ -83,10 +83,12 @@ final class CompatStreamHandlers {
         RequestParameters arguments = call.arguments();
         int limit = store.limit(arguments);
         long from = arguments.integer(StreamDescriptors.FROM_OFFSET, 0);
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
-        new EventPageLongPoll(
+        long wait = arguments.integer(CommonCommandFields.WAIT_MS, 0);
+        new StreamPageLongPoll(
                         store,
-                        call.answersAbsence() ? new EventPageStart.OffsetOrEnd(from) : new EventPageStart.Offset(from),
+                        call.answersAbsence()
+                                ? new StreamPageStart.OffsetOrEnd(from)
+                                : new StreamPageStart.Offset(from),
                         false,
                         limit,
                         Data.OCTETS,

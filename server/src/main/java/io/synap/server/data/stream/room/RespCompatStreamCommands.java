@@ -2,7 +2,7 @@ package io.synap.server.data.stream.room;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.stream.EventFieldCursor;
+import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
@@ -10,11 +10,11 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.server.data.stream.EventCopyBuffer;
 import io.synap.server.data.stream.StreamDescriptors;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
@@ -37,13 +37,13 @@ final class RespCompatStreamCommands {
     private final StreamService rooms;
     private final RespStreamReader reader;
     private final StreamLimits limits;
-    private final EventCopyBuffer batch;
-    private final EventFieldCursor fields = new EventFieldCursor();
+    private final StreamEventCopyBuffer batch;
+    private final StreamEventFieldCursor fields = new StreamEventFieldCursor();
 
     RespCompatStreamCommands(StreamService rooms, RespStreamReader reader, StreamLimits limits) {
         this.rooms = rooms;
         this.reader = reader;
-        this.batch = new EventCopyBuffer(reader.access());
+        this.batch = new StreamEventCopyBuffer(reader.access());
         this.limits = limits;
     }
 
@@ -78,8 +78,8 @@ final class RespCompatStreamCommands {
         call.require(PermissionDomain.STREAM, Permission.WRITE, 1);
         rooms.beginAppend(call.nameAt(1), false);
         rooms.beginEvent();
-        rooms.field(EventFields.EVENT, call.argument(2));
-        rooms.field(EventFields.DATA, call.argument(3));
+        rooms.field(StreamEventFieldFormat.EVENT, call.argument(2));
+        rooms.field(StreamEventFieldFormat.DATA, call.argument(3));
         OperationOutcome outcome = rooms.append(event -> {});
         if (!call.rejected(outcome)) {
             call.reply().integer(outcome.itemNumber(0));
@@ -119,7 +119,7 @@ final class RespCompatStreamCommands {
             reply.bulk("offset");
             reply.integer(batch.offset(i));
             reply.bulk("event");
-            reply.bulk(seek(i, EventFields.EVENT) ? value() : new byte[0]);
+            reply.bulk(seek(i, StreamEventFieldFormat.EVENT) ? value() : new byte[0]);
             reply.bulk("data");
             reply.bulk(data(i));
             reply.bulk("timestamp");
@@ -137,11 +137,11 @@ final class RespCompatStreamCommands {
 
     /** The JSON text; a value that was stored as a plain string gets quotes. */
     private byte[] data(int index) {
-        if (seek(index, EventFields.DATA_TEXT)) {
+        if (seek(index, StreamEventFieldFormat.DATA_TEXT)) {
             String text = new String(value(), StandardCharsets.UTF_8);
             String quoted = '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
             return quoted.getBytes(StandardCharsets.UTF_8);
         }
-        return seek(index, EventFields.DATA) ? value() : "null".getBytes(StandardCharsets.US_ASCII);
+        return seek(index, StreamEventFieldFormat.DATA) ? value() : "null".getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.server.data.stream.room;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Trim;
@@ -34,12 +34,12 @@ final class RoomAdminHandlers {
     private void list(CommandCall call) {
         RequestParameters arguments = call.arguments();
         int limit = store.limit(arguments);
-        String prefix = arguments.textOrNull(CommonFields.PREFIX);
+        String prefix = arguments.textOrNull(CommonCommandFields.PREFIX);
         RoomListWriter rooms = new RoomListWriter(
                 store.access(),
                 call.allowed(),
                 prefix == null ? "" : prefix,
-                arguments.textOrNull(CommonFields.CURSOR),
+                arguments.textOrNull(CommonCommandFields.CURSOR),
                 limit,
                 (out, room) -> room.write(out),
                 (out, count, cursor) -> ListPagination.end(out, limit, cursor));

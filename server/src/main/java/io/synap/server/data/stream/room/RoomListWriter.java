@@ -6,7 +6,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
-import io.synap.server.core.dispatch.IncrementalReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * contained exactly once. A page ends before a shard that another shard group serves; that group answers the next one.
  * Confined to one event loop.
  */
-final class RoomListWriter implements IncrementalReply {
+final class RoomListWriter implements SlicedReplyWriter {
     interface Item {
         void write(ResultEncoder out, RoomStatsSnapshot room);
     }

@@ -4,8 +4,8 @@ import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.ScatterGatherListing;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.UnsubscribeHandlers;
@@ -23,7 +23,7 @@ import io.synap.server.data.stream.event.StreamEventHandlers;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
 import io.synap.server.data.stream.group.ConsumerGroupAdminHandlers;
 import io.synap.server.data.stream.group.ExclusiveGroupDelegate;
-import io.synap.server.data.stream.group.PendingEventHandlers;
+import io.synap.server.data.stream.group.PendingEntryHandlers;
 import io.synap.server.data.stream.group.SharedGroupDeliveryHandlers;
 import io.synap.server.data.stream.group.SharedGroupServiceAdapter;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
@@ -74,13 +74,13 @@ public final class StreamHandlerRegistry {
         TopicSubscriptionSource partitions = new TopicSubscriptionSource(source, topics);
         registry.add(TopicDescriptors.TOPIC_SUBSCRIBE, call -> call.live().subscribe(call, partitions))
                 .add(TopicDescriptors.TOPIC_UNSUBSCRIBE, UnsubscribeHandlers::leave);
-        new CompatStreamHandlers(store, publishing, source, live.audience()).register(registry);
+        new CompatStreamHandlers(store, publishing, source, live.subscriberCounts()).register(registry);
         rooms.register(registry);
         events.register(registry);
         new ConsumerGroupAdminHandlers(groupStore).register(registry);
         new EventCorrelationHandlers(store, causes).register(registry);
         new SharedGroupDeliveryHandlers(groupStore).register(registry);
-        new PendingEventHandlers(groupStore, redrives).register(registry);
+        new PendingEntryHandlers(groupStore, redrives).register(registry);
     }
 
     /**
@@ -105,7 +105,7 @@ public final class StreamHandlerRegistry {
      *
      * @throws io.synap.protocol.error.SynapException ROOM_NOT_FOUND
      */
-    public LiveSubscription follow(String room, RequestParameters arguments, SubscriptionSink sink) {
+    public SubscriptionHandle follow(String room, RequestParameters arguments, SubscriptionSink sink) {
         return source.openPart(room, arguments, sink);
     }
 

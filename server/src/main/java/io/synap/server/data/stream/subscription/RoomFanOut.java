@@ -26,9 +26,9 @@ final class RoomFanOut {
      * The fan-out's pause per subscriber after a delivery. This is about the time of a socket write, so
      * a room with many subscribers uses at most half of the event loop. Events that arrive during the pause are sent together.
      */
-    private static final long REST_NANOS_EACH = 20_000;
+    private static final long THROTTLE_NANOS_EACH = 20_000;
 
-    private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long THROTTLE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
     /** A shorter pause is not worth a timer. */
     private static final long THROTTLE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -96,7 +96,7 @@ final class RoomFanOut {
     }
 
     private void throttle() {
-        long rest = Math.min(REST_NANOS_MAX, caughtUp * REST_NANOS_EACH);
+        long rest = Math.min(THROTTLE_NANOS_MAX, caughtUp * THROTTLE_NANOS_EACH);
         if (rest >= THROTTLE_NANOS_MIN) {
             throttledUntilNanos = System.nanoTime() + rest;
         }

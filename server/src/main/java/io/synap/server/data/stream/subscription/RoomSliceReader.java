@@ -2,7 +2,7 @@ package io.synap.server.data.stream.subscription;
 
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.stream.EventCopyBuffer;
+import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamService;
 import io.synap.server.data.stream.event.EventJsonWriter;
 import io.synap.server.data.stream.event.RoomIdentity;
@@ -19,13 +19,13 @@ final class RoomSliceReader {
 
     private final StreamService commands;
     private final NativeByteString name = new NativeByteString();
-    private final EventCopyBuffer batch;
+    private final StreamEventCopyBuffer batch;
     private final EventJsonWriter json = new EventJsonWriter();
     private RoomIdentity room = new RoomIdentity("", 0);
     /** The events of the slice that were encoded, for each form. */
-    private final @Nullable RoomEvent[] natural = new RoomEvent[SLICE_EVENTS];
+    private final @Nullable RoomSubscriptionEvent[] natural = new RoomSubscriptionEvent[SLICE_EVENTS];
 
-    private final @Nullable RoomEvent[] octets = new RoomEvent[SLICE_EVENTS];
+    private final @Nullable RoomSubscriptionEvent[] octets = new RoomSubscriptionEvent[SLICE_EVENTS];
 
     private long trimmedTo;
     private long next;
@@ -35,7 +35,7 @@ final class RoomSliceReader {
 
     RoomSliceReader(StreamService commands) {
         this.commands = commands;
-        this.batch = new EventCopyBuffer(commands.access());
+        this.batch = new StreamEventCopyBuffer(commands.access());
     }
 
     /**
@@ -90,11 +90,11 @@ final class RoomSliceReader {
     }
 
     /** An event of the slice, which is encoded once for all subscribers. It must be sent before the next slice is read. */
-    RoomEvent event(int index, EventJsonWriter.Data form) {
-        @Nullable RoomEvent[] made = form == EventJsonWriter.Data.NATURAL ? natural : octets;
-        RoomEvent event = made[index];
+    RoomSubscriptionEvent event(int index, EventJsonWriter.Data form) {
+        @Nullable RoomSubscriptionEvent[] made = form == EventJsonWriter.Data.NATURAL ? natural : octets;
+        RoomSubscriptionEvent event = made[index];
         if (event == null) {
-            event = new RoomEvent(this, slice, room, batch, index, form);
+            event = new RoomSubscriptionEvent(this, slice, room, batch, index, form);
             made[index] = event;
         }
         return event;

@@ -4,7 +4,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.core.dispatch.LiveSubscription;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.ResultEncoder;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A subscription that has reached the end of the room receives events from the {@link RoomFanOut}. Before that, it reads the
  * room itself, as fast as its client receives.
  */
-final class RoomSubscription implements LiveSubscription {
+final class RoomSubscription implements SubscriptionHandle {
     /** Slices that are read before the event loop serves other connections. */
     private static final int TURN_SLICES = 4;
 
@@ -176,14 +176,14 @@ final class RoomSubscription implements LiveSubscription {
         if (next >= trimmedTo) {
             return false;
         }
-        sink.send(new RoomEvent.Gap(tail.label(), next, trimmedTo - 1));
+        sink.send(new RoomSubscriptionEvent.Gap(tail.label(), next, trimmedTo - 1));
         next = trimmedTo;
         return true;
     }
 
     void deleted(long awaited) {
         if (!closed) {
-            sink.send(new RoomEvent.Deleted(tail.label()));
+            sink.send(new RoomSubscriptionEvent.Deleted(tail.label()));
             sink.flush(awaited);
             end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
         }

@@ -9,10 +9,10 @@ import java.util.function.Function;
 /**
  * The dependencies of room subscriptions on all event loops. Thread-safe.
  *
- * @param audience counts subscribers
+ * @param subscriberCounts counts subscribers
  * @param newRooms gives the settings of a room that a subscriber creates, by the room's name
  */
 public record RoomSubscriptionContext(
-        RoomSubscriberCounts audience, PresenceService presence, Function<Bytes, Settings> newRooms) {
+        RoomSubscriberCounts subscriberCounts, PresenceService presence, Function<Bytes, Settings> newRooms) {
     public static final Settings UNBOUNDED = new Settings(null, null, null, null);
 }

@@ -5,8 +5,8 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
@@ -18,8 +18,8 @@ import io.synap.server.data.presence.PresenceJoinRequest;
 import io.synap.server.data.presence.PresenceSubscription;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
-import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamPageStart;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ public final class RoomSubscriptionSource {
                         natural()));
     }
 
-    private LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    private SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
         RequestParameters given = call.arguments();
         SubscriptionStartPosition start =
@@ -116,13 +116,13 @@ public final class RoomSubscriptionSource {
         return new PresenceOptions(wanted.checked(call, store.room, terms), asked != null);
     }
 
-    private LiveSubscription openCompat(CommandCall call, SubscriptionSink sink) {
+    private SubscriptionHandle openCompat(CommandCall call, SubscriptionSink sink) {
         NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
         call.name(1, subscriber, "subscriber_id", StreamDescriptors.SUBSCRIBER.name());
         RequestParameters given = call.arguments();
-        EventPageStart first = given.has(StreamDescriptors.FROM_OFFSET)
-                ? new EventPageStart.Offset(given.integer(StreamDescriptors.FROM_OFFSET))
-                : EventPageStart.FIRST;
+        StreamPageStart first = given.has(StreamDescriptors.FROM_OFFSET)
+                ? new StreamPageStart.Offset(given.integer(StreamDescriptors.FROM_OFFSET))
+                : StreamPageStart.FIRST;
         return open(
                 Bytes.of(store.room.toArray()),
                 start(terms, new SubscriptionStartPosition(null, first)),
@@ -139,7 +139,7 @@ public final class RoomSubscriptionSource {
         return store.with(start::in);
     }
 
-    public LiveSubscription openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
+    public SubscriptionHandle openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
         return openPart(
                 Bytes.utf8(room),
                 SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), store.access()),
@@ -147,12 +147,12 @@ public final class RoomSubscriptionSource {
     }
 
     /** Opens a subscription to one room that is part of another subscription. */
-    LiveSubscription openPart(Bytes room, SubscriptionStartPosition start, SubscriptionSink sink) {
+    SubscriptionHandle openPart(Bytes room, SubscriptionStartPosition start, SubscriptionSink sink) {
         store.room.set(room.toArray());
         return open(room, start, Data.NATURAL, "", null, sink);
     }
 
-    private LiveSubscription open(
+    private SubscriptionHandle open(
             Bytes name,
             SubscriptionStartPosition start,
             Data form,
@@ -170,7 +170,7 @@ public final class RoomSubscriptionSource {
             RoomSubscription subscription = new RoomSubscription(
                     tail,
                     sink,
-                    live.audience(),
+                    live.subscriberCounts(),
                     new RoomSubscription.Options(form, subscriberName, place.recovered(), presenceEvents),
                     place.offset());
             open = true;

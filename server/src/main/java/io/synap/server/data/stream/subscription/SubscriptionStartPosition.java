@@ -5,8 +5,8 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.stream.StreamDescriptors;
-import io.synap.server.data.stream.event.EventPageStart;
 import io.synap.server.data.stream.event.RoomIdentity;
+import io.synap.server.data.stream.event.StreamPageStart;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param start used when {@code seen} is null; null for the next event
  */
 public record SubscriptionStartPosition(
-        @Nullable RoomCursor seen, @Nullable EventPageStart start) {
+        @Nullable RoomCursor seen, @Nullable StreamPageStart start) {
     /** @param recovered whether the room still has all requested events */
     public record ResolvedStart(RoomIdentity label, long offset, boolean recovered) {}
 
@@ -51,14 +51,14 @@ public record SubscriptionStartPosition(
             return new SubscriptionStartPosition(null, null);
         }
         return new SubscriptionStartPosition(
-                null, EventPageStart.parse(text, false).by(access));
+                null, StreamPageStart.parse(text, false).by(access));
     }
 
-    private static EventPageStart time(String text) {
+    private static StreamPageStart time(String text) {
         try {
-            return new EventPageStart.Time(Long.parseLong(text));
+            return new StreamPageStart.Time(Long.parseLong(text));
         } catch (NumberFormatException noNumber) {
-            return EventPageStart.parse(text, false);
+            return StreamPageStart.parse(text, false);
         }
     }
 

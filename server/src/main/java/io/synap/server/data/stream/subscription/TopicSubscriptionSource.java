@@ -7,8 +7,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.JsonObjectReader;
@@ -35,7 +35,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
     }
 
     @Override
-    public LiveSubscription open(CommandCall call, SubscriptionSink sink) {
+    public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         call.key(name, TopicDescriptors.TOPIC.name());
         call.setMetricSubject(name);
         TopicState topic = topics.topic(Bytes.of(name.toArray()));
@@ -84,8 +84,8 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
     }
 
     /** A subscription to several partitions, which ends when one of them is deleted. */
-    private static final class PartitionSubscription implements LiveSubscription, SubscriptionSink {
-        private record Part(int number, LiveSubscription subscription) {}
+    private static final class PartitionSubscription implements SubscriptionHandle, SubscriptionSink {
+        private record Part(int number, SubscriptionHandle subscription) {}
 
         private final String topic;
         private final SubscriptionSink sink;
@@ -98,7 +98,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
             this.sink = sink;
         }
 
-        private void add(int number, LiveSubscription subscription) {
+        private void add(int number, SubscriptionHandle subscription) {
             parts.add(new Part(number, subscription));
         }
 

@@ -18,7 +18,7 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.SharedGroupDescriptors;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.topic.ExclusiveGroupService;
-import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.PartitionStats;
 import io.synap.server.data.topic.TopicDescriptors;
 import java.util.ArrayList;
 import java.util.List;
@@ -297,7 +297,7 @@ final class ExclusiveGroupHandlers {
         int end = one ? first + 1 : group.partitions();
         List<PartitionOffset> offsets = new ArrayList<>();
         for (int partition = first; partition < end; partition++) {
-            PartitionState state = groups.partition(group, partition);
+            PartitionStats state = groups.partition(group, partition);
             offsets.add(
                     new PartitionOffset(partition, to.equals("earliest") ? state.firstOffset() : state.nextOffset()));
         }

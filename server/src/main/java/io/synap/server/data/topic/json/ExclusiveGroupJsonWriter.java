@@ -8,7 +8,7 @@ import io.synap.protocol.operation.TopicOperation.Strategy;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.topic.ExclusiveGroupService;
-import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.PartitionStats;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +100,7 @@ final class ExclusiveGroupJsonWriter {
         @Nullable String[] owners = owners(group);
         long lag = 0;
         for (int partition = 0; partition < group.partitions(); partition++) {
-            PartitionState state = groups.findPartition(group, partition);
+            PartitionStats state = groups.findPartition(group, partition);
             long committed = group.committed().get(partition);
             lag += state == null ? 0 : state.lag(committed);
             out.beginObject().name("partition_id").number(partition);
@@ -120,7 +120,7 @@ final class ExclusiveGroupJsonWriter {
     }
 
     /** Writes a committed offset and the partition's state, which is null when the partition's room was deleted. */
-    static void offset(ResultEncoder out, long committed, @Nullable PartitionState partition) {
+    static void offset(ResultEncoder out, long committed, @Nullable PartitionStats partition) {
         out.name("offset").any(committed == ExclusiveGroupState.NONE ? null : committed);
         out.name("first_offset").any(partition == null ? null : partition.firstOffset());
         out.name("next_offset").any(partition == null ? null : partition.nextOffset());

@@ -9,7 +9,7 @@ import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomSettingsJson;
-import io.synap.server.data.topic.PartitionState;
+import io.synap.server.data.topic.PartitionStats;
 import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
 import java.util.List;
@@ -112,9 +112,9 @@ final class TopicAdminHandlers {
         out.name("num_partitions").number(topic.partitions());
         out.name("created_at").number(commands.access().toWall(topic.createdMillis()));
         out.name("partitions").beginArray();
-        @Nullable PartitionState sample = null;
+        @Nullable PartitionStats sample = null;
         for (int partition = 0; partition < topic.partitions(); partition++) {
-            PartitionState state = commands.find(TopicService.room(topic.name(), partition));
+            PartitionStats state = commands.find(TopicService.room(topic.name(), partition));
             out.beginObject().name("partition_id").number(partition);
             out.name("topic").text(shown);
             out.name("room").text(TopicArgumentReader.shown(TopicService.room(topic.name(), partition)));
@@ -129,7 +129,7 @@ final class TopicAdminHandlers {
         out.endObject();
     }
 
-    private static void writeMetrics(ResultEncoder out, @Nullable PartitionState state) {
+    private static void writeMetrics(ResultEncoder out, @Nullable PartitionStats state) {
         out.name("message_count").any(state == null ? null : state.events());
         out.name("total_bytes").any(state == null ? null : state.bytes());
         out.name("min_offset").any(state == null ? null : state.firstOffset());

@@ -1,16 +1,16 @@
 package io.synap.server.data.topic.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
+import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.operation.NameFormatter;
 import io.synap.protocol.operation.TopicOperation.PartitionOffset;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
@@ -79,11 +79,11 @@ final class TopicArgumentReader {
     /**
      * Checks that the log has capacity for a command with this number of offsets or rooms.
      *
-     * @throws LogFullException to repeat the command when it has
+     * @throws WalFullException to repeat the command when it has
      */
     void ensureLogCapacity(int count) {
         if (!commands.access().hasLogSpace(TopicService.bytesMax(count))) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
     }
 
@@ -166,7 +166,7 @@ final class TopicArgumentReader {
 
     /** The last name of the previous page; null for the first page. */
     static @Nullable Bytes cursor(RequestParameters arguments) {
-        String cursor = arguments.textOrNull(CommonFields.CURSOR);
+        String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         if (cursor == null || cursor.isEmpty()) {
             return null;
         }
@@ -197,6 +197,6 @@ final class TopicArgumentReader {
     }
 
     static String shown(Bytes name) {
-        return NameFormatter.of(name);
+        return BinaryNameEscaper.of(name);
     }
 }

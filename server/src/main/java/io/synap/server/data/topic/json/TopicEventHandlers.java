@@ -3,11 +3,11 @@ package io.synap.server.data.topic.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.TopicPartitioner;
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandCall;
-import io.synap.server.core.dispatch.LogFullException;
+import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -60,7 +60,7 @@ final class TopicEventHandlers {
             var _ = commands.publishing(room, events.encode(room.toArray(), of, published, traceparent));
         });
         if (!commands.access().hasLogSpace(commands.publishBytes())) {
-            throw new LogFullException();
+            throw new WalFullException();
         }
         long[] first = commands.publish();
         roundRobin++;
@@ -139,7 +139,7 @@ final class TopicEventHandlers {
         var state = commands.partition(topic, partition);
         var arguments = call.arguments();
         long from = arguments.integer(StreamDescriptors.FROM_OFFSET, state.firstOffset());
-        long wait = arguments.integer(CommonFields.WAIT_MS, 0);
+        long wait = arguments.integer(CommonCommandFields.WAIT_MS, 0);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
         events.answer(
                 call,

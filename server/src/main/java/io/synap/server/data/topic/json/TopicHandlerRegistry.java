@@ -1,14 +1,14 @@
 package io.synap.server.data.topic.json;
 
 import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.data.stream.event.PartitionEventCodec;
 import io.synap.server.data.topic.TopicDescriptors;
 import io.synap.server.data.topic.TopicService;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.RouteHandler;
 import java.util.random.RandomGenerator;
 
@@ -38,10 +38,10 @@ public final class TopicHandlerRegistry {
     }
 
     /** A route below a room first checks that the group reads that room. The group is the second variable of its path. */
-    public void register(HttpRoutes routes, CommandRegistry registry) {
+    public void register(HttpRouteBinder routes, CommandRegistry registry) {
         RouteHandler check = RouteHandler.to(roomGroups::ensureGroup);
         for (CommandSpec command : CommandGroup.commandsOf(TopicDescriptors.ALL)) {
-            for (Route route : command.routes()) {
+            for (CommandRoute route : command.routes()) {
                 if (route.template().contains("{room}")) {
                     RouteHandler execute = RouteHandler.to(registry.handler(command.name()), 1);
                     routes.add(route, exchange -> {

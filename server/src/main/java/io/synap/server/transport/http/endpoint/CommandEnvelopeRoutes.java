@@ -4,18 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
-import io.synap.server.core.dispatch.IncrementalReply;
 import io.synap.server.core.dispatch.LongPollReply;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.IdempotentRequest;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.transport.http.HttpCommandCall;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -34,8 +34,8 @@ public final class CommandEnvelopeRoutes {
         this.commands = commands;
     }
 
-    public void register(HttpRoutes routes) {
-        routes.add(ServerDescriptors.COMMAND_ROUTE, this::execute);
+    public void register(HttpRouteBinder routes) {
+        routes.add(ServerCommandDescriptors.COMMAND_ROUTE, this::execute);
     }
 
     private void execute(HttpServerExchange exchange) {
@@ -93,7 +93,7 @@ public final class CommandEnvelopeRoutes {
         }
 
         @Override
-        public void defer(IncrementalReply slice) {
+        public void defer(SlicedReplyWriter slice) {
             continued = true;
             exchange.defer(slice.then(this::end));
         }

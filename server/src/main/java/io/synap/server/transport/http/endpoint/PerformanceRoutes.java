@@ -1,13 +1,13 @@
 package io.synap.server.transport.http.endpoint;
 
 import io.synap.server.core.admin.PerformanceDescriptors;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.performance.PerformanceHtmlReport;
 import io.synap.server.core.performance.PerformanceMonitor;
 import io.synap.server.core.value.JsonObjectReader;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.HeaderNames;
 import java.nio.charset.StandardCharsets;
@@ -23,10 +23,10 @@ public final class PerformanceRoutes {
         this.monitor = monitor;
     }
 
-    public void register(HttpRoutes routes) {
+    public void register(HttpRouteBinder routes) {
         routes.add(PerformanceDescriptors.REPORT_ROUTE, this::report)
-                .add(ServerDescriptors.SUMMARY_ROUTE, this::summary)
-                .add(ServerDescriptors.THRESHOLDS_ROUTE, this::health);
+                .add(ServerCommandDescriptors.SUMMARY_ROUTE, this::summary)
+                .add(ServerCommandDescriptors.THRESHOLDS_ROUTE, this::health);
     }
 
     private void summary(HttpServerExchange exchange) {

@@ -1,6 +1,6 @@
 package io.synap.server.transport.http.endpoint;
 
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.transport.http.HttpRoute;
@@ -46,7 +46,7 @@ public final class StaticFiles {
 
     /** The route of the page at this path, and that of its files at {@code /FOLDER/{file}}. */
     public List<HttpRoute> routes(String path, String summary) {
-        Route files = Route.get("/" + folder + "/{file}")
+        CommandRoute files = CommandRoute.get("/" + folder + "/{file}")
                 .about("A file of the page at " + path + ".")
                 .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
                 .withPreconditions();
@@ -54,7 +54,8 @@ public final class StaticFiles {
     }
 
     public HttpRoute page(String path, String summary) {
-        Route page = Route.get(path).about(summary).answersAs("text/html").withPreconditions();
+        CommandRoute page =
+                CommandRoute.get(path).about(summary).answersAs("text/html").withPreconditions();
         return new HttpRoute("server.page", page, exchange -> serve(exchange, "index.html"));
     }
 

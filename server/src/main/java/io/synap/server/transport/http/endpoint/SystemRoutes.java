@@ -3,10 +3,10 @@ package io.synap.server.transport.http.endpoint;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.admin.ServerAdmin;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonResultEncoder;
-import io.synap.server.transport.http.HttpRoutes;
+import io.synap.server.transport.http.HttpRouteBinder;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
@@ -28,16 +28,16 @@ public final class SystemRoutes {
         this.admin = admin;
     }
 
-    public void register(HttpRoutes routes) {
+    public void register(HttpRouteBinder routes) {
         routes.addAll(CONSOLE.routes("/", "The console."));
-        routes.add(ServerDescriptors.HEALTH_ROUTE, this::health)
-                .add(ServerDescriptors.LIVE_ROUTE, this::live)
-                .add(ServerDescriptors.READY_ROUTE, this::ready)
-                .add(ServerDescriptors.LOKI_READY_ROUTE, this::ready)
-                .add(ServerDescriptors.METRICS_ROUTE, this::metrics)
-                .add(ServerDescriptors.SNAPSHOT_ROUTE, this::snapshot)
-                .add(ServerDescriptors.BACKUP_ROUTE, this::backup)
-                .add(ServerDescriptors.PROFILE_ROUTE, ProfileRoute::record);
+        routes.add(ServerCommandDescriptors.HEALTH_ROUTE, this::health)
+                .add(ServerCommandDescriptors.LIVE_ROUTE, this::live)
+                .add(ServerCommandDescriptors.READY_ROUTE, this::ready)
+                .add(ServerCommandDescriptors.LOKI_READY_ROUTE, this::ready)
+                .add(ServerCommandDescriptors.METRICS_ROUTE, this::metrics)
+                .add(ServerCommandDescriptors.SNAPSHOT_ROUTE, this::snapshot)
+                .add(ServerCommandDescriptors.BACKUP_ROUTE, this::backup)
+                .add(ServerCommandDescriptors.PROFILE_ROUTE, ProfilerRoute::record);
     }
 
     private void health(HttpServerExchange exchange) {
@@ -92,7 +92,7 @@ public final class SystemRoutes {
     }
 
     private void backup(HttpServerExchange exchange) {
-        String name = exchange.query().textOrNull(ServerDescriptors.NAME);
+        String name = exchange.query().textOrNull(ServerCommandDescriptors.NAME);
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }

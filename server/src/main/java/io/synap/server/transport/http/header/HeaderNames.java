@@ -1,6 +1,6 @@
 package io.synap.server.transport.http.header;
 
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import io.vertx.core.http.HttpHeaders;
 
 /** Names and values of headers, encoded once. Thread-safe. */
@@ -81,7 +81,7 @@ public final class HeaderNames {
     public static final CharSequence PROBLEM = HttpHeaders.createOptimized("application/problem+json");
     public static final CharSequence CONTENT_TYPE = HttpHeaders.CONTENT_TYPE;
     public static final CharSequence CONTENT_LENGTH = HttpHeaders.CONTENT_LENGTH;
-    public static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(Tracing.HEADER);
+    public static final CharSequence TRACEPARENT = HttpHeaders.createOptimized(RequestTracer.HEADER);
     public static final CharSequence REQUEST_ID = HttpHeaders.createOptimized("x-request-id");
     public static final CharSequence USER_ID = HttpHeaders.createOptimized("x-user-id");
     public static final CharSequence PREFER = HttpHeaders.createOptimized("prefer");

@@ -2,7 +2,7 @@ package io.synap.server.transport.http.openapi;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.transport.http.HttpRoute;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +135,7 @@ public record OpenApiExample(
     boolean hasAlias(HttpRoute other) {
         return other.method().equals(route.method())
                 && other.dialect() == route.dialect()
-                && (other.template().equals(Route.PREFIX + route.template())
-                        || route.template().equals(Route.PREFIX + other.template()));
+                && (other.template().equals(CommandRoute.PREFIX + route.template())
+                        || route.template().equals(CommandRoute.PREFIX + other.template()));
     }
 }

@@ -8,13 +8,13 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.JsonType;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.transport.http.HttpRoute;
@@ -78,7 +78,7 @@ final class OpenApiOperationWriter {
     }
 
     private boolean needsLogin() {
-        return !command.has(CommandFlag.NO_AUTH);
+        return !command.has(RedisCommandFlag.NO_AUTH);
     }
 
     private boolean hasFilters() {
@@ -140,11 +140,11 @@ final class OpenApiOperationWriter {
     }
 
     private void addBody() {
-        if (route.body() == Route.Body.NONE) {
+        if (route.body() == CommandRoute.Body.NONE) {
             return;
         }
         ObjectNode content = operation.objectNode();
-        boolean required = route.body() != Route.Body.JSON;
+        boolean required = route.body() != CommandRoute.Body.JSON;
         if (!route.body().isOpaque()) {
             ObjectNode schema = fields.body(route.request(), true);
             if (route.request().isEmpty() && !schema.has("$ref")) {
@@ -159,7 +159,7 @@ final class OpenApiOperationWriter {
         examples.stream()
                 .filter(example -> example.status() < 400)
                 .forEach(example -> addExample(content, example.request().media(), example.request(), example));
-        if (route.body() != Route.Body.JSON) {
+        if (route.body() != CommandRoute.Body.JSON) {
             content.putObject(BYTES).putObject("schema").put("type", "string").put("format", "binary");
         }
         operation.putObject("requestBody").put("required", required).set("content", content);

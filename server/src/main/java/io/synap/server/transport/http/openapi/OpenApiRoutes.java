@@ -1,8 +1,8 @@
 package io.synap.server.transport.http.openapi;
 
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
-import io.synap.protocol.command.Route;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.RouteHandler;
@@ -37,8 +37,9 @@ public final class OpenApiRoutes implements SubscriptionTransport {
     public List<HttpRoute> joinedWith(List<HttpRoute> others, List<SubscriptionRoute> paths) {
         List<HttpRoute> all = new ArrayList<>(others);
         RouteHandler handler = exchange -> exchange.await(document(all), body -> body.answer(exchange));
-        for (String path : List.of("/openapi.json", "/doc", Route.PREFIX + "/openapi.json", Route.PREFIX + "/doc")) {
-            Route route = Route.get(path)
+        for (String path :
+                List.of("/openapi.json", "/doc", CommandRoute.PREFIX + "/openapi.json", CommandRoute.PREFIX + "/doc")) {
+            CommandRoute route = CommandRoute.get(path)
                     .about("This document.")
                     .answers(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
                     .answersAs("application/vnd.oai.openapi+json")
@@ -46,7 +47,7 @@ public final class OpenApiRoutes implements SubscriptionTransport {
             all.add(new HttpRoute("server.openapi", route, handler));
         }
         all.addAll(REFERENCE.routes("/reference", "A page that shows this document, and sends requests."));
-        all.add(REFERENCE.page(Route.PREFIX + "/reference", "The same as /reference."));
+        all.add(REFERENCE.page(CommandRoute.PREFIX + "/reference", "The same as /reference."));
         return all;
     }
 

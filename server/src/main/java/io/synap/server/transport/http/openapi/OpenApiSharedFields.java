@@ -9,7 +9,7 @@ import static io.synap.protocol.command.FieldSchema.optional;
 import static io.synap.protocol.command.FieldSchema.type;
 import static io.synap.protocol.command.JsonType.STRING;
 
-import io.synap.protocol.command.CommonFields;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.server.transport.http.header.QueryString;
@@ -31,7 +31,7 @@ final class OpenApiSharedFields {
             string("title", "The meaning of the code."),
             integer("status", "The HTTP status."),
             string("detail", "What was wrong with this request."),
-            CommonFields.CODE,
+            CommonCommandFields.CODE,
             string(
                     "request_id",
                     "The id of the request in the server's log. A client can choose it with the header X-Request-Id."),
@@ -39,7 +39,7 @@ final class OpenApiSharedFields {
             optional(
                     any("data", "Always null. Only the routes of API monitoring, replay, jobs and traces have it."),
                     map("error", STRING, "The detail as `message`, on the same routes.")));
-    static final FieldSchema SHORT_ERROR = type("ShortError", CommonFields.ERROR, CommonFields.CODE);
+    static final FieldSchema SHORT_ERROR = type("ShortError", CommonCommandFields.ERROR, CommonCommandFields.CODE);
 
     private OpenApiSharedFields() {}
 

@@ -3,7 +3,7 @@ package io.synap.server.transport.resp.codec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledDirectByteBuf;
-import io.synap.protocol.memory.NativeHeap;
+import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.RawMemory;
 
 /**
@@ -24,12 +24,12 @@ public final class MallocBuffer extends UnpooledDirectByteBuf {
     public static ByteBuf allocate(ByteBufAllocator allocator, int capacity, long bytesBefore) {
         return bytesBefore + capacity <= POOLED_BYTES_MAX
                 ? allocator.directBuffer(capacity)
-                : new MallocBuffer(allocator, NativeHeap.resize(0, capacity), capacity).clear();
+                : new MallocBuffer(allocator, MallocAllocator.resize(0, capacity), capacity).clear();
     }
 
     @Override
     protected void deallocate() {
         super.deallocate();
-        NativeHeap.free(address);
+        MallocAllocator.free(address);
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.codec;
 
 import io.netty.buffer.ByteBuf;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 
@@ -72,7 +72,7 @@ public sealed interface ReplyPart {
     }
 
     /** A part of a large value, kept alive until it is sent. */
-    record LargeRange(LargeValue value, int from, int length) implements ReplyPart {
+    record LargeRange(LargeValueHandle value, int from, int length) implements ReplyPart {
         @Override
         public long bytes() {
             return length;

@@ -3,11 +3,11 @@ package io.synap.server.transport.resp.codec;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.engine.Shard;
 import io.synap.engine.kv.KeyValueEntry;
-import io.synap.engine.memory.LargeValue;
+import io.synap.engine.memory.LargeValueHandle;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.DoubleText;
+import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.protocol.resp.RespText;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
@@ -178,14 +178,14 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     /** A double; in RESP2 it is a bulk string. */
     public void real(double number) {
-        long target = reserve(DoubleText.BYTES_MAX + 8);
+        long target = reserve(DoubleTextCodec.BYTES_MAX + 8);
         if (resp3) {
             RawMemory.putByte(target, (byte) ',');
-            at = RespText.putCrLf(DoubleText.put(target + 1, number));
+            at = RespText.putCrLf(DoubleTextCodec.put(target + 1, number));
             return;
         }
         // The header of most scores has four bytes; a longer one moves the text.
-        int length = (int) (DoubleText.put(target + 4, number) - target - 4);
+        int length = (int) (DoubleTextCodec.put(target + 4, number) - target - 4);
         if (length > 9) {
             RawMemory.copy(target + 4, target + 5, length);
         }
@@ -261,7 +261,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     /** A part of a large value, which is released when it is sent or if this fails. */
-    public void large(LargeValue value, int from, int length) {
+    public void large(LargeValueHandle value, int from, int length) {
         try {
             header('$', length);
 

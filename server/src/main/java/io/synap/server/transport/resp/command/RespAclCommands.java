@@ -10,7 +10,7 @@ import io.synap.server.core.account.AccountDirectory;
 import io.synap.server.core.account.AccountWriter;
 import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.AclLog;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -63,7 +63,7 @@ final class RespAclCommands {
                 2,
                 "Accepted; users are stored when they change.",
                 administering(call -> call.reply().ok()));
-        table.add(ServerDescriptors.ACL, acl);
+        table.add(ServerCommandDescriptors.ACL, acl);
     }
 
     private static RespCommandHandler administering(RespCommandHandler handler) {

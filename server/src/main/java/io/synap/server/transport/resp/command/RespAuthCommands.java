@@ -6,11 +6,11 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespText;
-import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
-import io.synap.server.transport.resp.ConnectionBlockReasons;
+import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -46,9 +46,9 @@ final class RespAuthCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ConnectionDescriptors.AUTH, this::auth);
-        table.add(ConnectionDescriptors.HELLO, this::hello);
-        table.add(ConnectionDescriptors.RESET, this::reset);
+        table.add(ConnectionCommandDescriptors.AUTH, this::auth);
+        table.add(ConnectionCommandDescriptors.HELLO, this::hello);
+        table.add(ConnectionCommandDescriptors.RESET, this::reset);
     }
 
     private void auth(RespCommandContext call) {
@@ -84,7 +84,7 @@ final class RespAuthCommands {
         }
         EventExecutor loop = call.loop().eventLoop();
         SuspendedCommand suspension = connection.suspend();
-        connection.stops().add(ConnectionBlockReasons.LOGGING_IN);
+        connection.stops().add(RespBlockReasons.LOGGING_IN);
         CompletableFuture<ClientIdentity> verified = !isBehind
                 ? first
                 : first.exceptionallyCompose(unknown -> CompletableFuture.runAsync(

@@ -3,7 +3,7 @@ package io.synap.server.transport.resp.command;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.AccountAuthenticator;
-import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.transport.resp.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
@@ -57,7 +57,7 @@ final class RespClientCommands {
         client.add("UNBLOCK", -3, "Unblock a waiting connection.", forAdmins(this::unblock));
         client.add("PAUSE", -3, "Pause all commands, or only those that write.", forAdmins(this::pause));
         client.add("UNPAUSE", 2, "End the pause.", forAdmins(this::unpause));
-        table.add(ConnectionDescriptors.CLIENT, client);
+        table.add(ConnectionCommandDescriptors.CLIENT, client);
     }
 
     private static RespClientState state(RespCommandContext call) {

@@ -3,12 +3,12 @@ package io.synap.server.transport.resp.command;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.server.core.account.ConnectionDescriptors;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
-import io.synap.server.core.topology.RedisAddress;
+import io.synap.server.core.topology.RedisClusterAddress;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -51,10 +51,10 @@ final class RespClusterCommands {
                 .add("SLOTS", 2, "Return which members have which slots.", this::slots)
                 .add("SHARDS", 2, "Return the members with their slots.", this::shards)
                 .add("NODES", 2, "Return the members as lines of text.", this::nodes);
-        table.add(ServerDescriptors.CLUSTER, cluster);
-        table.add(ConnectionDescriptors.READONLY, call -> setStaleReads(call, true));
-        table.add(ConnectionDescriptors.READWRITE, call -> setStaleReads(call, false));
-        table.add(ConnectionDescriptors.ASKING, call -> {
+        table.add(ServerCommandDescriptors.CLUSTER, cluster);
+        table.add(ConnectionCommandDescriptors.READONLY, call -> setStaleReads(call, true));
+        table.add(ConnectionCommandDescriptors.READWRITE, call -> setStaleReads(call, false));
+        table.add(ConnectionCommandDescriptors.ASKING, call -> {
             leadership();
             call.reply().ok();
         });
@@ -191,7 +191,7 @@ final class RespClusterCommands {
                 reply.integer(range[1]);
                 for (Server each : part.members) {
                     reply.array(4);
-                    reply.bulk(RedisAddress.host(each));
+                    reply.bulk(RedisClusterAddress.host(each));
                     reply.integer(each.ports().resp());
                     reply.bulk(part.id(each));
                     reply.map(0);
@@ -215,8 +215,8 @@ final class RespClusterCommands {
                 reply.map(7);
                 reply.field("id", part.id(each));
                 reply.field("port", each.ports().resp());
-                reply.field("ip", RedisAddress.host(each));
-                reply.field("endpoint", RedisAddress.host(each));
+                reply.field("ip", RedisClusterAddress.host(each));
+                reply.field("endpoint", RedisClusterAddress.host(each));
                 reply.field("role", part.leads(each) ? "master" : "replica");
                 reply.field("replication-offset", 0);
                 reply.field("health", "online");
@@ -231,7 +231,7 @@ final class RespClusterCommands {
                 boolean leads = part.leads(each);
                 StringJoiner line = new StringJoiner(" ", "", "\n");
                 line.add(part.id(each));
-                line.add(RedisAddress.of(each) + "@" + each.ports().resp());
+                line.add(RedisClusterAddress.of(each) + "@" + each.ports().resp());
                 line.add((part.id(each).equals(ownId()) ? "myself," : "") + (leads ? "master" : "slave"));
                 line.add(leads ? "-" : part.id(part.members.getFirst()));
                 line.add("0 0 " + part.group + " connected");

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespSharedState;
@@ -26,7 +26,7 @@ final class RespConfigCommands {
 
     void register(RespCommandTable table) {
         table.add(
-                ServerDescriptors.CONFIG,
+                ServerCommandDescriptors.CONFIG,
                 new SubcommandDispatcher("CONFIG")
                         .add("GET", -3, "Return settings that match patterns.", this::get)
                         .add("SET", -4, "Change settings.", this::set)

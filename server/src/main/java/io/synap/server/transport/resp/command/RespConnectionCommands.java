@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.key.RespKeyArguments;
@@ -8,10 +8,10 @@ import io.synap.server.transport.resp.key.RespKeyArguments;
 /** Commands about the connection, except CLIENT. Confined to one event loop. */
 final class RespConnectionCommands {
     void register(RespCommandTable table) {
-        table.add(ConnectionDescriptors.PING, RespConnectionCommands::ping);
-        table.add(ConnectionDescriptors.ECHO, call -> call.reply().bulk(call.address(1), call.length(1)));
-        table.add(ConnectionDescriptors.SELECT, RespConnectionCommands::select);
-        table.add(ConnectionDescriptors.QUIT, RespConnectionCommands::quit);
+        table.add(ConnectionCommandDescriptors.PING, RespConnectionCommands::ping);
+        table.add(ConnectionCommandDescriptors.ECHO, call -> call.reply().bulk(call.address(1), call.length(1)));
+        table.add(ConnectionCommandDescriptors.SELECT, RespConnectionCommands::select);
+        table.add(ConnectionCommandDescriptors.QUIT, RespConnectionCommands::quit);
     }
 
     private static void ping(RespCommandContext call) {

@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.operation.EncodedOperation;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.InfoPermissionFilter;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.KeyCounts;
@@ -60,7 +60,7 @@ final class RespInfoCommand {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerDescriptors.INFO, this::info);
+        table.add(ServerCommandDescriptors.INFO, this::info);
     }
 
     private void info(RespCommandContext call) {

@@ -1,13 +1,13 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.CommandFamily;
-import io.synap.protocol.command.CommandFlag;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.KeySpec;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.resp.Glob;
 import io.synap.protocol.resp.RespArguments;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -66,7 +66,7 @@ final class RespIntrospectionCommands {
                 -4,
                 "Return the keys of a command, and how it uses them.",
                 call -> getKeys(call, true));
-        table.add(ServerDescriptors.COMMAND_COMMAND, subcommands.alone(this::command));
+        table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.alone(this::command));
     }
 
     private static List<Named> keySubcommands(String name, CommandSpec spec) {
@@ -127,23 +127,23 @@ final class RespIntrospectionCommands {
 
     private static List<String> categories(CommandSpec spec) {
         List<String> categories = new ArrayList<>();
-        if (spec.has(CommandFlag.WRITE)) {
+        if (spec.has(RedisCommandFlag.WRITE)) {
             categories.add("@write");
         }
-        if (spec.has(CommandFlag.READONLY)) {
+        if (spec.has(RedisCommandFlag.READONLY)) {
             categories.add("@read");
         }
         if (!spec.family().category().isEmpty()) {
             categories.add(spec.family().category());
         }
-        if (spec.has(CommandFlag.ADMIN)) {
+        if (spec.has(RedisCommandFlag.ADMIN)) {
             categories.add("@admin");
         }
         if (spec.isDangerous()) {
             categories.add("@dangerous");
         }
-        categories.add(spec.has(CommandFlag.FAST) ? "@fast" : "@slow");
-        if (spec.has(CommandFlag.BLOCKING)) {
+        categories.add(spec.has(RedisCommandFlag.FAST) ? "@fast" : "@slow");
+        if (spec.has(RedisCommandFlag.BLOCKING)) {
             categories.add("@blocking");
         }
         return categories;
@@ -189,8 +189,8 @@ final class RespIntrospectionCommands {
 
     /** The flags of a command's keys. They are the same for all of its keys, as the permissions are. */
     private static void describeUse(RespReplyEncoder reply, CommandSpec spec) {
-        boolean writes = spec.has(CommandFlag.WRITE)
-                || (spec.family() == CommandFamily.SCRIPT && !spec.has(CommandFlag.READONLY));
+        boolean writes = spec.has(RedisCommandFlag.WRITE)
+                || (spec.family() == CommandFamily.SCRIPT && !spec.has(RedisCommandFlag.READONLY));
         List<String> flags = !writes
                 ? List.of("RO", "access")
                 : spec.needs().contains(Permission.READ) ? List.of("RW", "access", "update") : List.of("RW", "update");

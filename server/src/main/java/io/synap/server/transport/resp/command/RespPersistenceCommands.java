@@ -1,7 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespSharedState;
@@ -22,13 +22,13 @@ final class RespPersistenceCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerDescriptors.SAVE, this::save);
-        table.add(ServerDescriptors.BGSAVE, this::saveInBackground);
-        table.add(ServerDescriptors.BGREWRITEAOF, this::trimLog);
+        table.add(ServerCommandDescriptors.SAVE, this::save);
+        table.add(ServerCommandDescriptors.BGSAVE, this::saveInBackground);
+        table.add(ServerCommandDescriptors.BGREWRITEAOF, this::trimLog);
         table.add(
-                ServerDescriptors.LASTSAVE,
+                ServerCommandDescriptors.LASTSAVE,
                 call -> call.reply().integer(shared.lastSaveSeconds(admin.lastSnapshotMillis())));
-        table.add(ServerDescriptors.SHUTDOWN, this::shutdown);
+        table.add(ServerCommandDescriptors.SHUTDOWN, this::shutdown);
     }
 
     private void save(RespCommandContext call) {

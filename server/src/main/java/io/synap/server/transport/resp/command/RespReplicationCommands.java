@@ -2,14 +2,14 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.history.HistoryId;
 import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.replica.PrimaryStatus;
 import io.synap.replication.replica.ReplicaStatus;
 import io.synap.server.cluster.replica.PeerAddress;
 import io.synap.server.cluster.replica.ReplicationAdmin;
-import io.synap.server.cluster.replica.ReplicationState;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.cluster.replica.ReplicationStatusReport;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
@@ -44,11 +44,11 @@ public final class RespReplicationCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerDescriptors.REPLICAOF, this::follow);
-        table.add(ServerDescriptors.SLAVEOF, this::follow);
-        table.add(ServerDescriptors.ROLE, this::role);
-        table.add(ServerDescriptors.REPLCONF, this::port);
-        table.add(ServerDescriptors.FAILOVER, call -> {
+        table.add(ServerCommandDescriptors.REPLICAOF, this::follow);
+        table.add(ServerCommandDescriptors.SLAVEOF, this::follow);
+        table.add(ServerCommandDescriptors.ROLE, this::role);
+        table.add(ServerCommandDescriptors.REPLCONF, this::port);
+        table.add(ServerCommandDescriptors.FAILOVER, call -> {
             throw RespCommandContext.error(
                     "FAILOVER is not supported. Stop this server, send REPLICAOF NO ONE to the replica, and let"
                             + " this server follow that one.");
@@ -119,7 +119,7 @@ public final class RespReplicationCommands {
     }
 
     private void role(RespCommandContext call) {
-        ReplicationState state = replication.state();
+        ReplicationStatusReport state = replication.state();
         RespReplyEncoder reply = call.reply();
         PrimaryStatus primary = state.primary();
         PeerAddress address = state.primaryAddress();
@@ -153,7 +153,7 @@ public final class RespReplicationCommands {
         };
     }
 
-    private static List<ReplicaStatus> connected(ReplicationState state) {
+    private static List<ReplicaStatus> connected(ReplicationStatusReport state) {
         return state.replicas().stream()
                 .filter(each -> each.stage() != ReplicaStatus.Stage.AWAY)
                 .toList();
@@ -167,7 +167,7 @@ public final class RespReplicationCommands {
 
     /** Adds the lines of INFO. */
     void describe(Map<String, Object> lines) {
-        ReplicationState state = replication.state();
+        ReplicationStatusReport state = replication.state();
         PrimaryStatus primary = state.primary();
         PeerAddress address = state.primaryAddress();
         if (primary == null || address == null) {
@@ -197,8 +197,8 @@ public final class RespReplicationCommands {
         ReplicationHistory history = state.history();
         ReplicationHistory.Origin.Branched branch =
                 history != null && history.origin() instanceof ReplicationHistory.Origin.Branched from ? from : null;
-        lines.put("master_replid", history == null ? HistoryId.NONE : history.id());
-        lines.put("master_replid2", branch == null ? HistoryId.NONE : branch.parent());
+        lines.put("master_replid", history == null ? ReplicationHistoryId.NONE : history.id());
+        lines.put("master_replid2", branch == null ? ReplicationHistoryId.NONE : branch.parent());
         lines.put("master_repl_offset", state.operations());
         lines.put("second_repl_offset", branch == null ? -1 : branch.branch().total() + 1);
     }

@@ -2,7 +2,7 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
@@ -45,13 +45,13 @@ final class RespServerCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerDescriptors.TIME, this::time);
-        table.add(ServerDescriptors.LOLWUT, this::lolwut);
-        table.add(ServerDescriptors.DEBUG, call -> refuse(NO_DEBUG));
-        table.add(ServerDescriptors.MEMORY, memory());
-        table.add(ServerDescriptors.MODULE, modules());
-        table.add(ServerDescriptors.SLOWLOG, slowLog());
-        table.add(ServerDescriptors.LATENCY, latency());
+        table.add(ServerCommandDescriptors.TIME, this::time);
+        table.add(ServerCommandDescriptors.LOLWUT, this::lolwut);
+        table.add(ServerCommandDescriptors.DEBUG, call -> refuse(NO_DEBUG));
+        table.add(ServerCommandDescriptors.MEMORY, memory());
+        table.add(ServerCommandDescriptors.MODULE, modules());
+        table.add(ServerCommandDescriptors.SLOWLOG, slowLog());
+        table.add(ServerCommandDescriptors.LATENCY, latency());
     }
 
     private static void refuse(String why) {

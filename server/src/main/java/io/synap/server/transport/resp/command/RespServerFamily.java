@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespEventLoop;
@@ -39,6 +39,6 @@ public final class RespServerFamily {
         new RespPersistenceCommands(shared, admin).register(table);
         new RespClusterCommands(shared.node()).register(table);
         new RespWaitCommands(shared.node()).register(table);
-        table.add(ServerDescriptors.MONITOR, shared.monitors()::begin);
+        table.add(ServerCommandDescriptors.MONITOR, shared.monitors()::begin);
     }
 }

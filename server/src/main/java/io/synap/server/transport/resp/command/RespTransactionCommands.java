@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.account.ConnectionDescriptors;
+import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.MultiExecTransaction;
 import io.synap.server.transport.resp.RespClientState;
@@ -13,11 +13,11 @@ final class RespTransactionCommands {
     private RespTransactionCommands() {}
 
     static void register(RespCommandTable table) {
-        table.add(ConnectionDescriptors.MULTI, RespTransactionCommands::multi);
-        table.add(ConnectionDescriptors.EXEC, RespTransactionCommands::exec);
-        table.add(ConnectionDescriptors.DISCARD, RespTransactionCommands::discard);
-        table.add(ConnectionDescriptors.WATCH, RespTransactionCommands::watch);
-        table.add(ConnectionDescriptors.UNWATCH, call -> {
+        table.add(ConnectionCommandDescriptors.MULTI, RespTransactionCommands::multi);
+        table.add(ConnectionCommandDescriptors.EXEC, RespTransactionCommands::exec);
+        table.add(ConnectionCommandDescriptors.DISCARD, RespTransactionCommands::discard);
+        table.add(ConnectionCommandDescriptors.WATCH, RespTransactionCommands::watch);
+        table.add(ConnectionCommandDescriptors.UNWATCH, call -> {
             call.caller().client().unwatch();
             call.reply().ok();
         });

@@ -1,6 +1,6 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.server.core.admin.ServerDescriptors;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -21,8 +21,8 @@ final class RespWaitCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerDescriptors.WAIT, this::awaitReplicas);
-        table.add(ServerDescriptors.WAITAOF, this::awaitDisks);
+        table.add(ServerCommandDescriptors.WAIT, this::awaitReplicas);
+        table.add(ServerCommandDescriptors.WAITAOF, this::awaitDisks);
     }
 
     private void awaitReplicas(RespCommandContext call) {

@@ -5,18 +5,18 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.commandstats.CommandMetricLabels;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.KvCounters;
+import io.synap.server.core.commandstats.KvLatencyTimer;
 import io.synap.server.core.commandstats.KvOperationLabel;
 import io.synap.server.core.commandstats.KvStatusLabel;
-import io.synap.server.core.commandstats.KvTimer;
 import io.synap.server.core.commandstats.ResourceBatchCounters;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.commandstats.ResourceStatusLabel;
 import io.synap.server.core.commandstats.StreamEventCounters;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.metrics.EventLoopCounters;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 import io.synap.server.core.tracing.RequestSpan;
-import io.synap.server.core.tracing.Tracing;
+import io.synap.server.core.tracing.RequestTracer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * numbers; the counters that a scrape reads are updated once per batch.
  */
 public final class RespCommandMetrics {
-    private final Tracing tracing;
+    private final RequestTracer tracing;
     private final KvCounters counters;
-    private final KvTimer timer;
-    private final EventLoopCounters<RespCounter> resp;
+    private final KvLatencyTimer timer;
+    private final EventLoopCounters<RespCounterType> resp;
     private final ResourceBatchCounters queues;
     private final ResourceBatchCounters rooms;
     private final StreamEventCounters events;
@@ -45,7 +45,7 @@ public final class RespCommandMetrics {
 
     private int nameLength;
 
-    public RespCommandMetrics(RespMetrics transport, CommandMetrics commands, Tracing tracing) {
+    public RespCommandMetrics(RespMetrics transport, CommandMetrics commands, RequestTracer tracing) {
         this.tracing = tracing;
         this.counters = commands.newKvCounters();
         this.timer = commands.newKvTimer();
@@ -57,7 +57,7 @@ public final class RespCommandMetrics {
     }
 
     /** Traces batches. */
-    public Tracing tracing() {
+    public RequestTracer tracing() {
         return tracing;
     }
 
@@ -145,52 +145,52 @@ public final class RespCommandMetrics {
             failed[index] = 0;
         }
         touchedCount = 0;
-        resp.add(RespCounter.COMMANDS, commands);
-        resp.add(RespCounter.ERRORS, errors);
+        resp.add(RespCounterType.COMMANDS, commands);
+        resp.add(RespCounterType.ERRORS, errors);
     }
 
     /** Counts an invalid request or an unknown command. */
     public void invalid() {
-        resp.add(RespCounter.ERRORS, 1);
+        resp.add(RespCounterType.ERRORS, 1);
     }
 
     public void received(long bytes) {
-        resp.add(RespCounter.BYTES_RECEIVED, bytes);
+        resp.add(RespCounterType.BYTES_RECEIVED, bytes);
     }
 
     public void sent(long bytes) {
-        resp.add(RespCounter.BYTES_SENT, bytes);
+        resp.add(RespCounterType.BYTES_SENT, bytes);
     }
 
     public void connectionOpened() {
-        resp.add(RespCounter.CONNECTIONS_OPENED, 1);
+        resp.add(RespCounterType.CONNECTIONS_OPENED, 1);
     }
 
     public void connectionClosed() {
-        resp.add(RespCounter.CONNECTIONS_CLOSED, 1);
+        resp.add(RespCounterType.CONNECTIONS_CLOSED, 1);
     }
 
     /** Counts a connection that was refused because there were too many. */
     public void connectionRejected() {
-        resp.add(RespCounter.CONNECTIONS_REJECTED, 1);
+        resp.add(RespCounterType.CONNECTIONS_REJECTED, 1);
         LimitHitCounter.RESP_CONNECTIONS.reached();
     }
 
     /** Counts a connection that was closed because its requests or unread replies exceeded a limit. */
     public void bufferLimitExceeded() {
-        resp.add(RespCounter.BUFFER_LIMITS_EXCEEDED, 1);
+        resp.add(RespCounterType.BUFFER_LIMITS_EXCEEDED, 1);
         LimitHitCounter.RESP_BUFFERS.reached();
     }
 
     /** Counts an error reply by its code. */
     public void refused(ErrorCode code) {
-        if (TrafficSource.isUnavailable(code)) {
-            resp.add(RespCounter.UNAVAILABLE, 1);
+        if (RequestMetricSource.isUnavailable(code)) {
+            resp.add(RespCounterType.UNAVAILABLE, 1);
         }
     }
 
     /** Counts a connection that was closed because it sent HTTP or TLS. */
     public void wrongProtocol() {
-        resp.add(RespCounter.WRONG_PROTOCOLS, 1);
+        resp.add(RespCounterType.WRONG_PROTOCOLS, 1);
     }
 }

@@ -3,29 +3,29 @@ package io.synap.server.transport.resp.stats;
 import io.synap.server.core.metrics.EventLoopCounters;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.PerEventLoopMetrics;
-import io.synap.server.core.metrics.TrafficSource;
+import io.synap.server.core.metrics.RequestMetricSource;
 
 /** The metrics of the Redis protocol, summed over the event loops. Thread-safe. */
-public final class RespMetrics implements TrafficSource {
-    private final PerEventLoopMetrics<EventLoopCounters<RespCounter>> counters =
-            new PerEventLoopMetrics<>(() -> new EventLoopCounters<>(RespCounter.class));
+public final class RespMetrics implements RequestMetricSource {
+    private final PerEventLoopMetrics<EventLoopCounters<RespCounterType>> counters =
+            new PerEventLoopMetrics<>(() -> new EventLoopCounters<>(RespCounterType.class));
 
     /** Counters for one more event loop. */
-    public EventLoopCounters<RespCounter> newCounters() {
+    public EventLoopCounters<RespCounterType> newCounters() {
         return counters.add();
     }
 
     @Override
     public long requests() {
-        return sum(RespCounter.COMMANDS);
+        return sum(RespCounterType.COMMANDS);
     }
 
     @Override
     public long faults() {
-        return sum(RespCounter.UNAVAILABLE);
+        return sum(RespCounterType.UNAVAILABLE);
     }
 
-    public long sum(RespCounter counter) {
+    public long sum(RespCounterType counter) {
         return counters.sum(ofLoop -> ofLoop.get(counter));
     }
 
@@ -34,34 +34,35 @@ public final class RespMetrics implements TrafficSource {
         families.gauge(
                 "resp_connections",
                 "Open connections of the Redis protocol.",
-                points -> points.add(sum(RespCounter.CONNECTIONS_OPENED) - sum(RespCounter.CONNECTIONS_CLOSED)));
+                points ->
+                        points.add(sum(RespCounterType.CONNECTIONS_OPENED) - sum(RespCounterType.CONNECTIONS_CLOSED)));
         families.counter(
                 "resp_connections_opened_total",
                 "Connections of the Redis protocol that were accepted.",
-                points -> points.add(sum(RespCounter.CONNECTIONS_OPENED)));
+                points -> points.add(sum(RespCounterType.CONNECTIONS_OPENED)));
         families.counter(
                 "resp_connections_rejected_total",
                 "Connections of the Redis protocol above the limit.",
-                points -> points.add(sum(RespCounter.CONNECTIONS_REJECTED)));
+                points -> points.add(sum(RespCounterType.CONNECTIONS_REJECTED)));
         families.counter(
                 "resp_buffer_limit_exceeded_total",
                 "Connections of the Redis protocol closed because their buffers exceeded a limit.",
-                points -> points.add(sum(RespCounter.BUFFER_LIMITS_EXCEEDED)));
+                points -> points.add(sum(RespCounterType.BUFFER_LIMITS_EXCEEDED)));
         families.counter(
                 "resp_wrong_protocol_total",
                 "Connections of the Redis protocol closed because they sent HTTP or TLS.",
-                points -> points.add(sum(RespCounter.WRONG_PROTOCOLS)));
+                points -> points.add(sum(RespCounterType.WRONG_PROTOCOLS)));
         families.counter(
                 "resp_commands_total",
                 "Commands of the Redis protocol.",
-                points -> points.add(sum(RespCounter.COMMANDS)));
+                points -> points.add(sum(RespCounterType.COMMANDS)));
         families.counter(
                 "resp_errors_total",
                 "Commands of the Redis protocol that were answered with an error.",
-                points -> points.add(sum(RespCounter.ERRORS)));
+                points -> points.add(sum(RespCounterType.ERRORS)));
         families.counter("resp_bytes_total", "Bytes of the Redis protocol.", points -> {
-            points.add(sum(RespCounter.BYTES_RECEIVED), "direction", "received");
-            points.add(sum(RespCounter.BYTES_SENT), "direction", "sent");
+            points.add(sum(RespCounterType.BYTES_RECEIVED), "direction", "received");
+            points.add(sum(RespCounterType.BYTES_SENT), "direction", "sent");
         });
     }
 }

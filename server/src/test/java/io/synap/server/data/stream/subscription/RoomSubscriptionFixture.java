@@ -7,11 +7,11 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.family.OperationOutcome;
-import io.synap.engine.kv.AccessTracking;
 import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.operation.EventFields;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
@@ -19,13 +19,13 @@ import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.replication.NodePersistence;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.FakeCommandCall;
-import io.synap.server.core.dispatch.LiveSubscription;
 import io.synap.server.core.dispatch.OperationOutcomes;
 import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
+import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.MemoryBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
@@ -84,7 +84,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
                 engine,
                 kept == null ? null : kept.log(),
                 gated,
-                new MemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
+                new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));
         presence =
@@ -103,7 +103,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     }
 
     static StorageEngine newEngine() {
-        return new StorageEngine(new EngineOptions(42, AccessTracking.NONE, 1 << 20));
+        return new StorageEngine(new EngineOptions(42, LruLfuMode.NONE, 1 << 20));
     }
 
     @Override
@@ -146,10 +146,10 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             writer.beginEvent();
             value.set("made");
-            writer.field(EventFields.EVENT, value);
+            writer.field(StreamEventFieldFormat.EVENT, value);
             if (key != null) {
                 value.set(key);
-                writer.field(EventFields.KEY, value);
+                writer.field(StreamEventFieldFormat.KEY, value);
             }
         }
         OperationOutcome outcome = done(writer.append(ShardAccessor.noSink()));
@@ -256,7 +256,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         @Nullable
         SynapException ended;
 
-        private @Nullable LiveSubscription subscription;
+        private @Nullable SubscriptionHandle subscription;
         private int room;
         /** Whether events are only counted. */
         boolean counting;
@@ -270,7 +270,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
         private void begin(SubscriptionSource from, String json) throws IOException {
             FakeCommandCall call = new FakeCommandCall(json);
-            LiveSubscription opened = from.open(call, this);
+            SubscriptionHandle opened = from.open(call, this);
             subscription = opened;
             JsonResultEncoder out = new JsonResultEncoder(64);
             out.beginObject();
@@ -284,7 +284,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         void give(int more) {
             on(() -> {
                 room += more;
-                LiveSubscription open = subscription;
+                SubscriptionHandle open = subscription;
                 if (open != null) {
                     open.resume();
                 }
@@ -295,7 +295,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         /** From any thread: the client leaves. */
         void leave() {
             on(() -> {
-                LiveSubscription open = subscription;
+                SubscriptionHandle open = subscription;
                 if (open != null) {
                     open.close();
                 }

@@ -11,7 +11,7 @@ import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.log.FsyncPolicy;
-import io.synap.replication.log.LogOptions;
+import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.data.stream.subscription.RoomSubscriptionFixture.Subscriber;
 import java.nio.file.Path;
@@ -231,7 +231,7 @@ final class RoomSubscriptionTest {
     }
 
     private NodePersistence open(FsyncPolicy fsync, StorageEngine engine) throws Exception {
-        LogOptions log = new LogOptions(fsync, 1 << 20, 2048, 8, 64 * 1024, 1 << 20, 1_000);
+        WalOptions log = new WalOptions(fsync, 1 << 20, 2048, 8, 64 * 1024, 1 << 20, 1_000);
         PersistenceOptions options = new PersistenceOptions(log, SnapshotOptions.defaults(), 1);
         return NodePersistence.open(folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new Random(1));
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.config.ConfigSource;
@@ -421,7 +421,7 @@ final class OpenApiContractTest {
         return client.send(
                         address,
                         KEY,
-                        new Request(new HttpRoute("server.page", Route.get(path), _ -> {}), Map.of(), NOTHING))
+                        new Request(new HttpRoute("server.page", CommandRoute.get(path), _ -> {}), Map.of(), NOTHING))
                 .body()
                 .value();
     }

@@ -8,7 +8,7 @@ import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaValidatorsConfig;
 import com.networknt.schema.SpecVersion;
 import io.synap.protocol.command.ApiDialect;
-import io.synap.protocol.command.Route;
+import io.synap.protocol.command.CommandRoute;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.openapi.OpenApiExample.Content;
 import java.util.ArrayList;
@@ -69,12 +69,12 @@ final class OpenApiValidator {
         List<HttpRoute> routes = new ArrayList<>();
         document.get("paths")
                 .forEachEntry((path, item) -> item.forEachEntry((method, operation) -> {
-                    Route route = switch (method) {
-                        case "get" -> Route.get(path);
-                        case "put" -> Route.put(path);
-                        case "post" -> Route.post(path);
-                        case "patch" -> Route.patch(path);
-                        default -> Route.delete(path);
+                    CommandRoute route = switch (method) {
+                        case "get" -> CommandRoute.get(path);
+                        case "put" -> CommandRoute.put(path);
+                        case "post" -> CommandRoute.post(path);
+                        case "patch" -> CommandRoute.patch(path);
+                        default -> CommandRoute.delete(path);
                     };
                     boolean isShort =
                             operation.at("/responses/default/$ref").asText().contains("ShortError");

@@ -1,0 +1,160 @@
+package io.synap.bench;
+
+import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.server.ExternalServerProvider;
+import io.synap.bench.suite.BenchRunSettings;
+import io.synap.bench.suite.BenchSuiteRegistry;
+import io.synap.bench.suite.BenchSuiteRunner;
+import io.synap.bench.suite.SuitePlan;
+import io.synap.bench.system.ChildProcessRegistry;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options of {@code bench --suite} and of the subcommand of each suite, and the run that they describe. */
+final class BenchSuiteOptions {
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
+    @Option(
+            names = "--peers",
+            split = ",",
+            paramLabel = "PEER",
+            defaultValue = "auto",
+            completionCandidates = PeerNames.class,
+            description = "The servers to compare with: auto for all that are installed (default), none, any of"
+                    + " ${COMPLETION-CANDIDATES}, or NAME=PATH for the program of one of these or of any server"
+                    + " that takes the options of redis-server.")
+    private List<String> peers;
+
+    @Option(
+            names = {"--alone", "--no-redis"},
+            description = "Measure only Synap, as --peers none.")
+    private boolean alone;
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "The rows to measure, as ROW or SUITE.ROW (default: all; --suite leaves out the rows"
+                    + " that belong to another suite).")
+    private List<String> rows = List.of();
+
+    @Option(
+            names = "--seconds",
+            description = "How long one measurement under constant load takes (default: 2 to 5, by suite).")
+    private @Nullable Integer seconds;
+
+    @Option(
+            names = {"--keys", "--held"},
+            description = "The number of keys, messages or events in the rows of memory, depth, restarts and snapshots"
+                    + " (default: 5,000,000; for replicas 10,000,000).")
+    private @Nullable Long keys;
+
+    @Option(
+            names = "--clients",
+            defaultValue = "50",
+            description = "The number of connections of redis-benchmark and wrk (default: ${DEFAULT-VALUE}).")
+    private int clients;
+
+    @Option(
+            names = "--rate",
+            defaultValue = "20000",
+            description = "The requests per second during snapshots and copies (default: ${DEFAULT-VALUE}).")
+    private double rate;
+
+    @Option(
+            names = "--port",
+            description = "For kv: the RESP port of a running server, which is measured instead of a started one.")
+    private @Nullable Integer port;
+
+    @Option(names = "--http-port", defaultValue = "15500", description = "Its HTTP port (default: ${DEFAULT-VALUE}).")
+    private int httpPort;
+
+    @Option(names = "--pid", description = "Its process id (default: from INFO).")
+    private @Nullable Long pid;
+
+    /** picocli sets the fields. */
+    @SuppressWarnings("NullAway.Init")
+    BenchSuiteOptions() {}
+
+    /** For the help. */
+    static final class PeerNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return CompetitorSelection.names().iterator();
+        }
+    }
+
+    /** Measures the suites and writes the results; returns the exit code. */
+    int measure(List<BenchSuiteRegistry.Entry> suites, BenchmarkOptions common)
+            throws IOException, InterruptedException {
+        BenchRunSettings request = request(common);
+        CompetitorSelection chosen = peers();
+        if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
+            throw refusal("--port works only with the suite kv");
+        }
+        boolean failed = false;
+        try (ChildProcessRegistry children = common.children()) {
+            SuitePlan.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
+            BenchSuiteRunner runner = new BenchSuiteRunner(children, ours, request, common.progress());
+            for (var suite : rows(suites, children, ours).entrySet()) {
+                BenchSuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
+                failed |= common.publish(suite.getKey().suite(), outcome.rows(), outcome.versions()) != 0;
+            }
+        }
+        return failed ? 1 : 0;
+    }
+
+    private BenchRunSettings request(BenchmarkOptions common) {
+        requirePositive("--rounds", common.rounds());
+        requirePositive("--seconds", seconds);
+        requirePositive("--keys", keys);
+        requirePositive("--clients", clients);
+        requirePositive("--rate", rate);
+        return new BenchRunSettings(common.rounds(), common.quick(), keys, seconds, rate, clients);
+    }
+
+    private void requirePositive(String option, @Nullable Number value) {
+        if (value != null && value.longValue() < 1) {
+            throw refusal(option + " must be at least 1");
+        }
+    }
+
+    private CompetitorSelection peers() {
+        try {
+            return alone ? CompetitorSelection.NONE : CompetitorSelection.parse(peers);
+        } catch (IllegalArgumentException e) {
+            throw refusal("--peers: " + e.getMessage());
+        }
+    }
+
+    private BenchServerProvider ours(BenchmarkOptions common, ChildProcessRegistry children) {
+        return port != null
+                ? new ExternalServerProvider(port, httpPort, pid == null ? OptionalLong.empty() : OptionalLong.of(pid))
+                : common.ours(children);
+    }
+
+    /** The subcommand of a suite has all its rows by default. */
+    private Map<BenchSuiteRegistry.Entry, List<String>> rows(
+            List<BenchSuiteRegistry.Entry> suites, ChildProcessRegistry children, SuitePlan.Ours ours) {
+        try {
+            return BenchSuiteRegistry.choose(suites, rows, spec.parent() != null, children, ours);
+        } catch (IllegalArgumentException e) {
+            throw refusal("--rows: " + e.getMessage());
+        }
+    }
+
+    private ParameterException refusal(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

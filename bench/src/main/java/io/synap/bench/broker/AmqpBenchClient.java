@@ -1,0 +1,184 @@
+package io.synap.bench.broker;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.DefaultConsumer;
+import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * RabbitMQ over AMQP 0-9-1 with its official Java client: durable queues of both types, persistent messages, publisher
+ * confirms, consumers with prefetch and one multiple ack per batch. Thread-safe.
+ */
+public record AmqpBenchClient(Type type) implements BrokerBenchClient {
+    private static final String DEFAULT_EXCHANGE = "";
+    private static final long CONFIRM_TIMEOUT_MILLIS = 60_000;
+    private static final AMQP.BasicProperties PERSISTENT =
+            new AMQP.BasicProperties.Builder().deliveryMode(2).build();
+
+    /** The value of a queue's argument {@code x-queue-type}. */
+    public enum Type {
+        CLASSIC,
+        QUORUM
+    }
+
+    @Override
+    public void create(int port, String queue) throws IOException {
+        try (Connection connection = connect(port)) {
+            connection.createChannel().queueDeclare(queue, true, false, false, arguments());
+        }
+    }
+
+    Map<String, Object> arguments() {
+        return Map.of("x-queue-type", type.name().toLowerCase(Locale.ROOT));
+    }
+
+    @Override
+    public BenchPublisher publisher(int port, String queue) throws IOException {
+        Connection connection = connect(port);
+        Channel channel = connection.createChannel();
+        channel.confirmSelect();
+        byte[] payload = BenchmarkPayload.copy();
+        return BenchPublisher.over(connection, count -> {
+            for (int i = 0; i < count; i++) {
+                channel.basicPublish(DEFAULT_EXCHANGE, queue, PERSISTENT, payload);
+            }
+            try {
+                channel.waitForConfirmsOrDie(CONFIRM_TIMEOUT_MILLIS);
+            } catch (TimeoutException e) {
+                throw new MeasurementException("RabbitMQ did not confirm", e);
+            }
+        });
+    }
+
+    @Override
+    public BenchConsumer taker(int port, String queue, int batch) throws IOException {
+        return new Prefetched(connect(port), queue, batch);
+    }
+
+    /** Does not include messages that a consumer holds. */
+    @Override
+    public long held(int port, String queue) throws IOException {
+        try (Connection connection = connect(port)) {
+            return connection.createChannel().queueDeclarePassive(queue).getMessageCount();
+        }
+    }
+
+    private static Connection connect(int port) throws IOException {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(port);
+        // A lost connection must fail the measurement.
+        factory.setAutomaticRecoveryEnabled(false);
+        try {
+            return factory.newConnection();
+        } catch (TimeoutException e) {
+            throw new IOException("RabbitMQ did not accept a connection in time", e);
+        }
+    }
+
+    /**
+     * Counts deliveries on the client library's thread. The taking thread is woken when the prefetch is used up,
+     * because no more messages arrive before the ack.
+     */
+    private static final class Prefetched implements BenchConsumer {
+        private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+        private final Connection connection;
+        private final Channel channel;
+        private final int batch;
+        private final ReentrantLock lock = new ReentrantLock();
+        private final Condition full = lock.newCondition();
+
+        // Guarded by the lock.
+        private int delivered;
+        private long lastTag;
+        private String failure = "";
+
+        Prefetched(Connection connection, String queue, int batch) throws IOException {
+            this.connection = connection;
+            this.batch = batch;
+            channel = connection.createChannel();
+            channel.basicQos(batch);
+            channel.basicConsume(queue, false, new DefaultConsumer(channel) {
+                @Override
+                public void handleDelivery(
+                        String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body) {
+                    Prefetched.this.delivered(envelope, body);
+                }
+
+                @Override
+                public void handleShutdownSignal(String consumer, ShutdownSignalException signal) {
+                    failed(String.valueOf(signal.getMessage()));
+                }
+            });
+        }
+
+        @Override
+        public int take() throws IOException, InterruptedException {
+            int taken;
+            lock.lock();
+            try {
+                long left = WAIT_NANOS;
+                while (delivered < batch && failure.isEmpty() && left > 0) {
+                    left = full.awaitNanos(left);
+                }
+                if (!failure.isEmpty()) {
+                    throw new MeasurementException("RabbitMQ's consumer failed: " + failure);
+                }
+                taken = delivered;
+                delivered = 0;
+                if (taken > 0) {
+                    channel.basicAck(lastTag, true);
+                }
+            } finally {
+                lock.unlock();
+            }
+            return taken;
+        }
+
+        private void delivered(Envelope envelope, byte[] body) {
+            lock.lock();
+            try {
+                if (envelope.isRedeliver()) {
+                    failed("a message was delivered twice");
+                }
+                BenchmarkPayload.require(body);
+                lastTag = envelope.getDeliveryTag();
+                delivered++;
+                if (delivered == batch) {
+                    full.signal();
+                }
+            } catch (MeasurementException e) {
+                failed(String.valueOf(e.getMessage()));
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        private void failed(String reason) {
+            lock.lock();
+            try {
+                failure = reason;
+                full.signal();
+            } finally {
+                lock.unlock();
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            connection.close();
+        }
+    }
+}

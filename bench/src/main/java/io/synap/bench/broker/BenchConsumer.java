@@ -1,0 +1,33 @@
+package io.synap.bench.broker;
+
+import java.io.Closeable;
+import java.io.IOException;
+
+/** A connection that receives and acknowledges messages, or reads events. Confined to one thread. */
+public interface BenchConsumer extends Closeable {
+    /** The action of {@link BenchConsumer#take}. */
+    @FunctionalInterface
+    interface Action {
+        int take() throws IOException;
+    }
+    /**
+     * Receives and acknowledges up to a batch of messages; returns their number, or 0 after at most a tenth of a second
+     * if there was none. Throws an exception if a message is not the {@link BenchmarkPayload}.
+     */
+    int take() throws IOException, InterruptedException;
+
+    /** A consumer that owns this connection. */
+    static BenchConsumer over(Closeable connection, Action action) {
+        return new BenchConsumer() {
+            @Override
+            public int take() throws IOException {
+                return action.take();
+            }
+
+            @Override
+            public void close() throws IOException {
+                connection.close();
+            }
+        };
+    }
+}

@@ -1,9 +1,0 @@
-package io.synap.bench.broker;
-
-import java.io.IOException;
-
-/** Opens one more connection of the same kind. */
-@FunctionalInterface
-public interface ConnectionOpener<T> {
-    T connect() throws IOException, InterruptedException;
-}

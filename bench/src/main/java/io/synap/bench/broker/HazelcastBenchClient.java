@@ -1,0 +1,165 @@
+package io.synap.bench.broker;
+
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BufferedConnection;
+import io.synap.bench.load.LoadRequestEncoder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Pipelines of {@code IMap.set} and {@code IMap.get} with byte arrays. Each request goes to the member that owns its
+ * key, as with Hazelcast's own client. Confined to one thread.
+ */
+final class HazelcastBenchClient extends KvBenchConnection {
+    private static final int SET = 0x010f00;
+    private static final int GET = 0x010200;
+    private static final int SIZE = 0x012a00;
+    private static final long DEFAULT_TTL = -1;
+    private static final byte[] MAP = BenchRespClient.ascii("bench");
+
+    private static final int BYTE_ARRAY = -12;
+    /** A serialized array begins with a hash for its partition, its type, and its length. */
+    private static final int ARRAY_HEAD_BYTES = 12;
+
+    private static final int HASH_SEED = 0x01000193;
+
+    private final UUID client = UUID.randomUUID();
+    private final List<HazelcastMemberConnection> members = new ArrayList<>();
+    /** For each partition, the index of its owner. */
+    private final int[] owners;
+    /** For each member, the number of replies that it owes. */
+    private final int[] pending;
+
+    HazelcastBenchClient(int port) throws IOException {
+        try {
+            int[] ownerPorts = add(port);
+            if (ownerPorts[0] == 0) {
+                // The first request makes the cluster assign its partitions.
+                var _ = size();
+                members.removeLast().close();
+                ownerPorts = add(port);
+            }
+            List<Integer> ports = new ArrayList<>(List.of(port));
+            for (int other : ownerPorts) {
+                if (!ports.contains(other)) {
+                    ports.add(other);
+                    var _ = add(other);
+                }
+            }
+            owners = Arrays.stream(ownerPorts).map(ports::indexOf).toArray();
+            pending = new int[members.size()];
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private int[] add(int port) throws IOException {
+        members.add(new HazelcastMemberConnection(port));
+        return members.getLast().authenticate(client);
+    }
+
+    @Override
+    public void set(long[] keys, int count) throws IOException {
+        exchange(SET, keys, count);
+    }
+
+    @Override
+    public void get(long[] keys, int count) throws IOException {
+        exchange(GET, keys, count);
+    }
+
+    private void exchange(int type, long[] keys, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            request(type, i, keys[i]);
+        }
+        for (int i = 0; i < pending.length; i++) {
+            if (pending[i] > 0) {
+                members.get(i).send();
+            }
+        }
+        for (int i = 0; i < pending.length; i++) {
+            for (HazelcastMemberConnection member = members.get(i); pending[i] > 0; pending[i]--) {
+                int fixed = member.reply();
+                BufferedConnection.skip(member.take(fixed), fixed);
+                if (type == GET) {
+                    int length = member.next();
+                    ByteBuffer in = member.take(length);
+                    requireValue(
+                            keys[member.id()],
+                            in.array(),
+                            in.arrayOffset() + in.position() + ARRAY_HEAD_BYTES,
+                            length - ARRAY_HEAD_BYTES);
+                    BufferedConnection.skip(in, length);
+                }
+            }
+        }
+    }
+
+    private void request(int type, int id, long key) {
+        byte[] name = requests.keyBytes(key);
+        int partition = partition(name, owners.length);
+        HazelcastMemberConnection owner = members.get(owners[partition]);
+        pending[owners[partition]]++;
+        // The first field is the id of the thread, which matters only for locked keys.
+        ByteBuffer out = owner.begin(type, id, partition, type == SET ? 2 * Long.BYTES : Long.BYTES)
+                .putLong(1);
+        if (type == SET) {
+            out.putLong(DEFAULT_TTL);
+        }
+        owner.frame(MAP.length, 0).put(MAP);
+        array(owner, name, type == SET ? 0 : HazelcastMemberConnection.LAST);
+        if (type == SET) {
+            array(owner, requests.valueBytes(key), HazelcastMemberConnection.LAST);
+        }
+    }
+
+    /** Frames are little-endian, but serialized objects are big-endian. */
+    private static void array(HazelcastMemberConnection to, byte[] array, int flags) {
+        to.frame(ARRAY_HEAD_BYTES + array.length, flags)
+                .putInt(0)
+                .putInt(Integer.reverseBytes(BYTE_ARRAY))
+                .putInt(Integer.reverseBytes(array.length))
+                .put(array);
+    }
+
+    /** By MurmurHash3 (x86, 32 bits) of the key's length and its {@link LoadRequestEncoder#KEY_BYTES} bytes. */
+    static int partition(byte[] key, int partitions) {
+        ByteBuffer blocks = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
+        int hash = mix(HASH_SEED, Integer.reverseBytes(key.length));
+        while (blocks.hasRemaining()) {
+            hash = mix(hash, blocks.getInt());
+        }
+        hash ^= Integer.BYTES + key.length;
+        hash = (hash ^ (hash >>> 16)) * 0x85ebca6b;
+        hash = (hash ^ (hash >>> 13)) * 0xc2b2ae35;
+        hash ^= hash >>> 16;
+        return hash == Integer.MIN_VALUE ? 0 : Math.abs(hash) % partitions;
+    }
+
+    private static int mix(int hash, int block) {
+        int scrambled = Integer.rotateLeft(block * 0xcc9e2d51, 15) * 0x1b873593;
+        return Integer.rotateLeft(hash ^ scrambled, 13) * 5 + 0xe6546b64;
+    }
+
+    @Override
+    public long size() throws IOException {
+        HazelcastMemberConnection member = members.getFirst();
+        var _ = member.begin(SIZE, 0, HazelcastMemberConnection.NO_PARTITION, 0);
+        member.frame(MAP.length, HazelcastMemberConnection.LAST).put(MAP);
+        member.send();
+        return member.take(member.reply()).getInt();
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (HazelcastMemberConnection member : members) {
+            member.close();
+        }
+    }
+}

@@ -1,0 +1,20 @@
+package io.synap.bench.client;
+
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A client library, used as its documentation recommends. Confined to the measuring thread; stages complete on any
+ * thread.
+ */
+public interface ClientBenchDriver extends AutoCloseable {
+    CompletionStage<?> set(String key, String value);
+
+    /** The value, or null. */
+    CompletionStage<String> get(String key);
+
+    /** Sends the pending calls, if the library does not do it automatically. */
+    default void flush() {}
+
+    @Override
+    void close();
+}

@@ -1,0 +1,153 @@
+package io.synap.bench.guard;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.ExecutableFinder;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Finds or makes the build of an earlier commit. Confined to the measuring thread. */
+final class BaselineBuildProvider {
+    private static final int KEPT = 3;
+    private static final Duration GIT_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+    private static final String COMPLETE = ".built";
+
+    /** The files that the server and its launcher are made from. Reference commits can have the module {@code analysis}. */
+    private static final List<String> SOURCES = Stream.concat(
+                    Stream.of("pom.xml", ".mvn", "synap"),
+                    Stream.of(
+                                    "protocol",
+                                    "engine",
+                                    "replication",
+                                    "client-java",
+                                    "cli",
+                                    "extensions/api",
+                                    "extensions/logs",
+                                    "extensions/jobs",
+                                    "extensions/api-monitoring",
+                                    "extensions/alerting",
+                                    "analysis",
+                                    "server")
+                            .flatMap(module -> Stream.of(module + "/pom.xml", module + "/src/main")))
+            .toList();
+
+    /** The folder of a launcher with its build, and what to call it. */
+    record Build(Path home, String name) {}
+
+    private final Path home;
+    private final ChildProcessRegistry children;
+    private final PrintWriter progress;
+
+    BaselineBuildProvider(Path home, ChildProcessRegistry children, PrintWriter progress) {
+        this.home = home;
+        this.children = children;
+        this.progress = progress;
+    }
+
+    /**
+     * The build of a commit, which is the checkout's own if the server has the same sources.
+     *
+     * @param reference empty for HEAD if the server's sources differ from it, and otherwise for its parent
+     * @throws MeasurementException if the commit is missing or cannot be built
+     */
+    Build of(Optional<String> reference) throws IOException, InterruptedException {
+        if (!Files.exists(home.resolve(".git")) || !ExecutableFinder.installed("git")) {
+            throw new MeasurementException(home + " has no git history, or git is not installed; use --against-home");
+        }
+        String name = reference.isPresent() ? reference.get() : differsFrom(commit("HEAD")) ? "HEAD" : "HEAD~1";
+        String commit = commit(name);
+        String shown = commit.startsWith(name) ? commit.substring(0, 8) : name + " (" + commit.substring(0, 8) + ")";
+        return new Build(differsFrom(commit) ? cached(commit, shown) : home, shown);
+    }
+
+    private String commit(String name) throws IOException, InterruptedException {
+        try {
+            return git("rev-parse", "--verify", "--end-of-options", name + "^{commit}")
+                    .getLast();
+        } catch (MeasurementException e) {
+            boolean shallow = git("rev-parse", "--is-shallow-repository").contains("true");
+            String advice = shallow ? "; the clone is shallow, and git fetch --deepen=1 gets a commit more" : "";
+            throw new MeasurementException("the history has no commit " + name + advice, e);
+        }
+    }
+
+    private boolean differsFrom(String commit) throws IOException, InterruptedException {
+        return !ofSources("diff", "--name-only", commit).isEmpty()
+                || !ofSources("ls-files", "--others", "--exclude-standard").isEmpty();
+    }
+
+    /** Commits with the same sources share a build. Two guards at once build one after the other. */
+    private Path cached(String commit, String shown) throws IOException, InterruptedException {
+        Path cache = Files.createDirectories(home.resolve("target/guard/builds"));
+        String sources = String.join("\n", ofSources("ls-tree", commit));
+        Path folder = cache.resolve(
+                UUID.nameUUIDFromBytes(sources.getBytes(StandardCharsets.UTF_8)).toString());
+        try (FileChannel channel =
+                        FileChannel.open(cache.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                FileLock _ = channel.lock()) {
+            if (!Files.exists(folder.resolve(COMPLETE))) {
+                progress.println("building " + shown + " in " + home.relativize(folder) + "; this takes some minutes");
+                progress.flush();
+                build(commit, shown, folder);
+            }
+            Files.writeString(folder.resolve(COMPLETE), commit + "\n");
+            Files.setLastModifiedTime(folder, FileTime.from(Instant.now()));
+            removeOldest(cache);
+        }
+        return folder;
+    }
+
+    private void build(String commit, String shown, Path folder) throws IOException, InterruptedException {
+        children.delete(folder);
+        Path archive = Files.createDirectories(folder).resolve("sources.tar");
+        var _ = git("archive", "--output", archive.toString(), commit);
+        var _ = children.start(new ProcessBuilder("tar", "-xmf", archive.toString()).directory(folder.toFile()))
+                .awaitSuccess("tar", GIT_TIMEOUT);
+        Files.delete(archive);
+        ProcessBuilder launcher = new ProcessBuilder(folder.resolve("synap").toString(), "build");
+        launcher.environment().put("SYNAP_AOT", "off");
+        var _ = children.start(launcher).awaitSuccess("the build of " + shown, BUILD_TIMEOUT);
+    }
+
+    private void removeOldest(Path cache) throws IOException {
+        try (Stream<Path> folders = Files.list(cache)) {
+            folders.filter(Files::isDirectory)
+                    .sorted(Comparator.comparingLong(
+                                    (Path folder) -> folder.toFile().lastModified())
+                            .reversed())
+                    .skip(KEPT)
+                    .forEach(children::delete);
+        }
+    }
+
+    private List<String> ofSources(String... words) throws IOException, InterruptedException {
+        return git(Stream.of(List.of(words), List.of("--"), SOURCES)
+                .flatMap(List::stream)
+                .toArray(String[]::new));
+    }
+
+    private List<String> git(String... words) throws IOException, InterruptedException {
+        ProcessBuilder git = new ProcessBuilder("git", "-C", home.toString());
+        git.command().addAll(List.of(words));
+        git.environment().put("LC_ALL", "C");
+        // A warning, such as one about line ends, would look like the name of a changed file.
+        return children.start(git).awaitSuccess("git " + words[0], GIT_TIMEOUT).stream()
+                .filter(line -> !line.startsWith("warning: "))
+                .toList();
+    }
+}

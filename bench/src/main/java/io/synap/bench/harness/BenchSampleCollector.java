@@ -1,0 +1,102 @@
+package io.synap.bench.harness;
+
+import io.synap.bench.report.BenchSamples;
+import io.synap.bench.report.BenchmarkMetric;
+import io.synap.bench.report.MetricDirection;
+import io.synap.bench.report.PerformanceTarget;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.RedisLauncher;
+import io.synap.bench.server.SynapLauncher;
+import io.synap.bench.system.MeasurementException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Collects the samples of one metric for each server, round by round. Confined to the measuring thread. */
+public final class BenchSampleCollector {
+    /** The servers that Synap is shown beside. */
+    enum Comparison {
+        NONE,
+        /** Redis under the metric's own id, and each server that stands in for it under an id with its name. */
+        REDIS,
+        /** Each other server under an id with its name: {@code queue.everysec.rabbitmq-quorum.throughput}. */
+        PEERS
+    }
+
+    private final String id;
+    private final String title;
+    private final String unit;
+    private final Comparison comparison;
+    private final Map<String, List<Double>> byServer = new LinkedHashMap<>();
+    private MetricDirection better;
+    private boolean guarded = true;
+
+    /** By default more is better for a unit that ends in {@code /s}, and less for any other. */
+    BenchSampleCollector(String id, String title, String unit, Comparison comparison) {
+        this.id = id;
+        this.title = title;
+        this.unit = unit;
+        this.comparison = comparison;
+        better = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
+    }
+
+    public BenchSampleCollector higherIsBetter() {
+        better = MetricDirection.HIGHER;
+        return this;
+    }
+    /** Marks a metric that varies too much for the regression guard. */
+    public BenchSampleCollector unguarded() {
+        guarded = false;
+        return this;
+    }
+    /** Adds a sample of Synap. */
+    public void add(double value) {
+        add(SynapLauncher.NAME, value);
+    }
+
+    public void add(String server, double value) {
+        byServer.computeIfAbsent(server, _ -> new ArrayList<>()).add(value);
+    }
+    /** The median of samples that must exist. */
+    public double median(String server) {
+        return series(server)
+                .median()
+                .orElseThrow(() -> new MeasurementException("no sample of " + id + " for " + server));
+    }
+    /** One metric for each compared server that has samples; if there is none, one of Synap alone. */
+    List<BenchmarkMetric> metrics() {
+        boolean redis = comparison == Comparison.REDIS;
+        List<BenchmarkMetric> metrics = new ArrayList<>();
+        for (String peer : byServer.keySet()) {
+            if (comparison != Comparison.NONE
+                    && !peer.equals(SynapLauncher.NAME)
+                    && !(redis && peer.equals(RedisLauncher.NAME))) {
+                metrics.add(beside(peer, redis));
+            }
+        }
+        if (redis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
+            metrics.addFirst(metric(id, id, "Redis", series(RedisLauncher.NAME)));
+        }
+        return metrics.isEmpty() ? List.of(metric(id, id, "", BenchSamples.NONE)) : metrics;
+    }
+
+    private BenchmarkMetric beside(String peer, boolean redis) {
+        int last = id.lastIndexOf('.');
+        String full = id.substring(0, last) + '.' + BenchmarkTarget.id(peer) + id.substring(last);
+        // The targets beside Redis also apply beside Valkey.
+        String ofRedis = redis ? id : full.replace(".valkey", ".redis");
+        String targetId = BenchmarkTarget.id(peer).startsWith("valkey") ? ofRedis : full;
+        return metric(full, targetId, redis ? BenchServerProvider.title(peer) : peer, series(peer));
+    }
+
+    private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples theirs) {
+        PerformanceTarget target = PerformanceTargets.of(targetId);
+        BenchSamples ours = series(SynapLauncher.NAME);
+        return new BenchmarkMetric(fullId, title, unit, better, target, guarded, ours, peer, theirs);
+    }
+
+    private BenchSamples series(String server) {
+        return new BenchSamples(byServer.getOrDefault(server, List.of()));
+    }
+}

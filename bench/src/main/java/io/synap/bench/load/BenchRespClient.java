@@ -1,0 +1,207 @@
+package io.synap.bench.load;
+
+import io.synap.bench.system.MeasurementException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * A blocking RESP2 connection. Confined to one thread.
+ *
+ * <p>Control commands use {@link #call}. Measured loads allocate nothing: they collect requests, send them with one write, and read
+ * the replies part by part. There an error reply throws an exception.
+ */
+public final class BenchRespClient implements Closeable {
+    private final BenchRespRequest request = new BenchRespRequest();
+    private int bulkStart;
+    private final BufferedConnection link;
+
+    public BenchRespClient(int port) throws IOException {
+        link = new BufferedConnection(port);
+    }
+
+    /** Sends one command on a connection of its own, and ignores the reply. */
+    public static void run(int port, String... words) throws IOException {
+        try (BenchRespClient client = new BenchRespClient(port)) {
+            client.send(new BenchRespRequest().command(words));
+            client.skip();
+        }
+    }
+
+    /** As {@link #run}, for a command whose reply is an integer. */
+    public static long ask(int port, String... words) throws IOException {
+        try (BenchRespClient client = new BenchRespClient(port)) {
+            return client.number(words);
+        }
+    }
+
+    /** Sends a command whose reply is no array. */
+    public BenchRespReply call(String... words) throws IOException {
+        request.command(words);
+        send();
+        byte type = link.next();
+        String line = link.line();
+        return switch (type) {
+            case '+', ':' -> new BenchRespReply(BenchRespReply.Kind.TEXT, line);
+            case '-' -> new BenchRespReply(BenchRespReply.Kind.ERROR, line);
+            case '_' -> BenchRespReply.NIL;
+            case '$' -> readBulk(Integer.parseInt(line));
+            default -> throw new MeasurementException("unexpected reply type " + (char) type);
+        };
+    }
+
+    private BenchRespReply readBulk(int length) throws IOException {
+        if (length < 0) {
+            return BenchRespReply.NIL;
+        }
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = link.next();
+        }
+        link.take(2);
+        return new BenchRespReply(BenchRespReply.Kind.TEXT, new String(bytes, StandardCharsets.ISO_8859_1));
+    }
+
+    /** The answer's text; an error answer throws an exception. */
+    public String text(String... words) throws IOException {
+        BenchRespReply reply = call(words);
+        if (reply.isError()) {
+            throw new MeasurementException(String.join(" ", words) + " returned: " + reply.text());
+        }
+        return reply.text();
+    }
+
+    public long number(String... words) throws IOException {
+        return Long.parseLong(text(words));
+    }
+
+    /** The fields of a section of INFO; a field that the server does not have is missing. */
+    public Map<String, String> info(String section) throws IOException {
+        Map<String, String> fields = new HashMap<>();
+        text("INFO", section).lines().forEach(line -> {
+            int colon = line.indexOf(':');
+            if (colon > 0 && !line.startsWith("#")) {
+                fields.put(line.substring(0, colon), line.substring(colon + 1).strip());
+            }
+        });
+        return fields;
+    }
+
+    /** The requests that are not sent yet. */
+    public BenchRespRequest request() {
+        return request;
+    }
+
+    /** Sends the requests in {@link #request}. */
+    public void send() throws IOException {
+        send(request);
+        request.clear();
+    }
+
+    /** Sends a prepared request, which can be sent again. */
+    public void send(BenchRespRequest prepared) throws IOException {
+        link.send(prepared.bytes(), prepared.length());
+    }
+
+    /** Reads the header of an array; -1 for nil. */
+    public int array() throws IOException {
+        byte type = link.next();
+        int length = Math.toIntExact(readNumber(type));
+        require(type == '*' || (type == '$' && length < 0), type);
+        return length;
+    }
+
+    /** Reads an integer. */
+    public long integer() throws IOException {
+        byte type = link.next();
+        long value = readNumber(type);
+        require(type == ':', type);
+        return value;
+    }
+
+    /** Reads a complete bulk string; returns its length, -1 for nil. Its bytes are valid until the next read. */
+    public int bulk() throws IOException {
+        byte type = link.next();
+        int length = Math.toIntExact(readNumber(type));
+        if (type == '_') {
+            // Infinispan answers with the null of RESP3.
+            return -1;
+        }
+        require(type == '$', type);
+        if (length >= 0) {
+            bulkStart = link.take(length + 2);
+        }
+        return length;
+    }
+
+    /** The buffer with the last bulk string. */
+    public byte[] bytes() {
+        return link.bytes();
+    }
+
+    /** The position of the last bulk string in {@link #bytes}. */
+    public int bulkStart() {
+        return bulkStart;
+    }
+
+    /** Reads one complete reply and ignores it; an error reply throws an exception. */
+    public void skip() throws IOException {
+        byte type = link.next();
+        if (type == '+') {
+            skipLine();
+            return;
+        }
+        long number = readNumber(type);
+        switch (type) {
+            case '$' -> link.take(number < 0 ? 0 : Math.toIntExact(number) + 2);
+            case '*' -> {
+                for (int i = 0; i < number; i++) {
+                    skip();
+                }
+            }
+            default -> require(type == ':', type);
+        }
+    }
+
+    /** Reads the number at the end of the line; an error reply throws an exception with its text. */
+    private long readNumber(byte type) throws IOException {
+        if (type == '-') {
+            throw new MeasurementException("error reply: " + link.line());
+        }
+        long value = 0;
+        boolean negative = false;
+        for (byte b = link.next(); b != '\n'; b = link.next()) {
+            if (b == '-') {
+                negative = true;
+            } else if (b >= '0' && b <= '9') {
+                value = value * 10 + (b - '0');
+            } else if (b != '\r') {
+                throw new MeasurementException("not a number in a reply of type " + (char) type);
+            }
+        }
+        return negative ? -value : value;
+    }
+
+    private static void require(boolean expected, byte type) {
+        if (!expected) {
+            throw new MeasurementException("unexpected reply type " + (char) type);
+        }
+    }
+
+    private void skipLine() throws IOException {
+        while (link.next() != '\n') {
+            // the text of a status is not needed
+        }
+    }
+
+    public static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    @Override
+    public void close() throws IOException {
+        link.close();
+    }
+}

@@ -1,0 +1,91 @@
+package io.synap.bench.load;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Encoded RESP commands. Confined to one thread. */
+public final class BenchRespRequest {
+    private static final byte[] END = {'\r', '\n'};
+    private static final int DIGITS_MAX = 10;
+
+    private byte[] bytes = new byte[1 << 14];
+    private int length;
+
+    /** Starts a command with this number of words; {@link #word} must be called once for each. */
+    public BenchRespRequest begin(int words) {
+        return head('*', words);
+    }
+
+    public BenchRespRequest word(byte[] source, int from, int count) {
+        head('$', count);
+        put(source, from, count);
+        put(END, 0, END.length);
+        return this;
+    }
+
+    public BenchRespRequest word(byte[] word) {
+        return word(word, 0, word.length);
+    }
+
+    public BenchRespRequest word(String word) {
+        return word(word.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    public BenchRespRequest command(String... words) {
+        begin(words.length);
+        for (String word : words) {
+            word(word);
+        }
+        return this;
+    }
+
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    public byte[] toArray() {
+        return Arrays.copyOf(bytes, length);
+    }
+
+    public int length() {
+        return length;
+    }
+
+    public void clear() {
+        length = 0;
+    }
+
+    private BenchRespRequest head(char type, int number) {
+        reserve(DIGITS_MAX + 3);
+        bytes[length++] = (byte) type;
+        int end = length + digits(number);
+        int rest = number;
+        for (int at = end - 1; at >= length; at--) {
+            bytes[at] = (byte) ('0' + rest % 10);
+            rest /= 10;
+        }
+        length = end;
+        put(END, 0, END.length);
+        return this;
+    }
+
+    private static int digits(int number) {
+        int digits = 1;
+        for (int rest = number / 10; rest > 0; rest /= 10) {
+            digits++;
+        }
+        return digits;
+    }
+
+    private void put(byte[] source, int from, int count) {
+        reserve(count);
+        System.arraycopy(source, from, bytes, length, count);
+        length += count;
+    }
+
+    private void reserve(int count) {
+        if (bytes.length - length < count) {
+            bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, length + count));
+        }
+    }
+}

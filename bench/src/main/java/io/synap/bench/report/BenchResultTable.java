@@ -1,0 +1,43 @@
+package io.synap.bench.report;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The cells of a table as plain text, the same in every format. Immutable.
+ *
+ * @param textColumns how many of the first columns are aligned left; the others have numbers
+ */
+record BenchResultTable(int textColumns, List<String> header, List<List<String>> lines) {
+    private static final double MIB = 1 << 20;
+
+    static BenchResultTable of(List<ResourceFootprint> footprints) {
+        return new BenchResultTable(
+                1,
+                List.of("server", "peak resident, MiB", "on disk, MiB", "GC pauses", "in all, ms", "longest, ms"),
+                footprints.stream().map(BenchResultTable::cells).toList());
+    }
+
+    static BenchResultTable of(LineChartData curve) {
+        List<List<String>> lines = new ArrayList<>();
+        for (LineChartData.Line line : curve.lines()) {
+            line.points()
+                    .forEach(point -> lines.add(
+                            List.of(line.server(), NumberFormatter.show(point.x()), NumberFormatter.show(point.y()))));
+        }
+        return new BenchResultTable(
+                1, List.of("server", curve.x().label(), curve.y().label()), lines);
+    }
+
+    private static List<String> cells(ResourceFootprint footprint) {
+        ResourceFootprint.Pauses pauses = footprint.pauses();
+        return List.of(
+                footprint.server(),
+                footprint.residentBytesMax() == 0 ? "–" : NumberFormatter.show(footprint.residentBytesMax() / MIB),
+                String.format(Locale.ROOT, "%,.1f", footprint.diskBytes() / MIB),
+                pauses == null ? "–" : Integer.toString(pauses.count()),
+                pauses == null ? "–" : NumberFormatter.show(pauses.totalMillis()),
+                pauses == null ? "–" : NumberFormatter.show(pauses.longestMillis()));
+    }
+}

@@ -1,0 +1,77 @@
+package io.synap.bench.report;
+
+import io.synap.bench.system.MachineInfo;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The results of one run. Immutable.
+ *
+ * @param command the command line, so that the run can be repeated
+ */
+public record BenchSuiteResults(MachineInfo machine, String command, List<BenchScenarioResult> rows) {
+    public BenchSuiteResults {
+        rows = List.copyOf(rows);
+    }
+
+    public Stream<BenchmarkMetric> metrics() {
+        return rows.stream()
+                .flatMap(row -> row instanceof BenchScenarioResult.Measured measured
+                        ? measured.figures().stream()
+                        : Stream.of());
+    }
+
+    Stream<LineChartData> curves() {
+        return rows.stream()
+                .flatMap(row -> row instanceof BenchScenarioResult.Measured measured
+                        ? measured.curves().stream()
+                        : Stream.of());
+    }
+
+    /** The measured servers, as the start of a sentence. */
+    String subject() {
+        return peers().isEmpty()
+                ? "Synap alone"
+                : "Synap compared with " + String.join(", ", peers()) + " on the same machine";
+    }
+
+    /**
+     * With the rows of a later run, which replace those of the same name.
+     *
+     * @throws IOException if that run was on another kind of machine
+     */
+    BenchSuiteResults updatedBy(BenchSuiteResults later) throws IOException {
+        if (!machine.processor().equals(later.machine.processor()) || machine.cores() != later.machine.cores()) {
+            throw new IOException("results of one suite from different machines cannot be combined");
+        }
+        Map<String, BenchScenarioResult> byName = new LinkedHashMap<>();
+        rows.forEach(row -> byName.put(row.row(), row));
+        later.rows.forEach(row -> byName.keySet().removeIf(name -> name.startsWith(row.row() + " with ")));
+        later.rows.forEach(row -> byName.put(row.row(), row));
+        boolean kept = !later.rows.containsAll(byName.values());
+        return kept
+                ? new BenchSuiteResults(machine, command + "; " + later.command, List.copyOf(byName.values()))
+                : later;
+    }
+
+    /** The names of the other servers, in the order of their first metric. */
+    public List<String> peers() {
+        return metrics()
+                .filter(metric -> !metric.theirs().samples().isEmpty())
+                .map(BenchmarkMetric::peer)
+                .distinct()
+                .toList();
+    }
+
+    public Optional<BenchmarkMetric> metric(String id) {
+        return metrics().filter(metric -> metric.id().equals(id)).findFirst();
+    }
+
+    public boolean failed() {
+        return rows.stream().anyMatch(BenchScenarioResult.Failed.class::isInstance);
+    }
+}

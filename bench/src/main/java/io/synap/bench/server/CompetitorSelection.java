@@ -1,0 +1,117 @@
+package io.synap.bench.server;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** The peers that {@code --peers} has chosen from the catalogue, which is in {@code CompetitorServer}. Immutable. */
+public final class CompetitorSelection {
+    public static final CompetitorSelection NONE = new CompetitorSelection(Map.of());
+    private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9-]{0,31}");
+
+    /** @param location empty if it is not installed */
+    private record Choice(CompetitorServer peer, Optional<Path> location) {}
+
+    private final Map<String, Choice> chosen;
+
+    private CompetitorSelection(Map<String, Choice> chosen) {
+        this.chosen = chosen;
+    }
+
+    /** The names in the catalogue. */
+    public static List<String> names() {
+        return CompetitorServer.CATALOGUE.stream().map(CompetitorServer::id).toList();
+    }
+
+    /**
+     * @param words each is {@code auto}, {@code none}, a name, or {@code NAME=PATH}
+     * @throws IllegalArgumentException if a word is wrong, or names a peer that is not installed
+     */
+    public static CompetitorSelection parse(List<String> words) {
+        if (words.contains("none")) {
+            if (words.size() > 1) {
+                throw new IllegalArgumentException("none cannot be combined with other peers");
+            }
+            return NONE;
+        }
+        Map<String, Choice> chosen = new LinkedHashMap<>();
+        if (words.contains("auto")) {
+            CompetitorServer.CATALOGUE.forEach(
+                    peer -> chosen.put(peer.id(), new Choice(peer, peer.finder().get())));
+        }
+        for (String word : words) {
+            if (!word.equals("auto")) {
+                int sign = word.indexOf('=');
+                Choice choice = sign < 0 ? named(word) : located(word.substring(0, sign), word.substring(sign + 1));
+                chosen.put(choice.peer().id(), choice);
+            }
+        }
+        return new CompetitorSelection(chosen);
+    }
+
+    private static Choice named(String name) {
+        CompetitorServer peer = known(name)
+                .orElseThrow(() -> new IllegalArgumentException("unknown peer " + name + "; the peers are " + names()
+                        + ", or NAME=PATH for a server like redis-server"));
+        Optional<Path> location = peer.finder().get();
+        if (location.isEmpty()) {
+            throw new IllegalArgumentException("the peer %s is not installed: it needs %s, or give its path as %s=PATH"
+                    .formatted(name, peer.needs(), name));
+        }
+        return new Choice(peer, location);
+    }
+
+    private static Choice located(String name, String path) {
+        if (!NAME.matcher(name).matches() || name.equals(SynapLauncher.NAME)) {
+            throw new IllegalArgumentException(
+                    "the name of a peer has up to 32 lower-case letters, digits and hyphens, and is not synap: "
+                            + name);
+        }
+        Path location = Path.of(path).toAbsolutePath();
+        if (path.isEmpty() || !Files.isExecutable(location)) {
+            throw new IllegalArgumentException("the peer " + name + " has no program at '" + path + "'");
+        }
+        return new Choice(known(name).orElseGet(() -> CompetitorServer.redisLike(name, path)), Optional.of(location));
+    }
+
+    private static Optional<CompetitorServer> known(String name) {
+        return CompetitorServer.CATALOGUE.stream()
+                .filter(peer -> peer.id().equals(name))
+                .findFirst();
+    }
+
+    public CompetitorSelection without(String name) {
+        Map<String, Choice> rest = new LinkedHashMap<>(chosen);
+        rest.remove(name);
+        return new CompetitorSelection(rest);
+    }
+
+    /** The names of the chosen peers that speak the Redis protocol. */
+    public List<String> resp() {
+        return chosen.values().stream()
+                .map(Choice::peer)
+                .filter(CompetitorServer::resp)
+                .map(CompetitorServer::id)
+                .toList();
+    }
+
+    /** Empty if the peer was not chosen or is not installed. */
+    public Optional<BenchServerProvider> source(String name, ChildProcessRegistry children, int members) {
+        return Optional.ofNullable(chosen.get(name))
+                .flatMap(choice ->
+                        choice.location().map(path -> choice.peer().factory().create(children, path, members)));
+    }
+
+    /** A note for the user if {@code auto} has not found this peer. */
+    public Optional<String> missing(String name) {
+        return Optional.ofNullable(chosen.get(name))
+                .filter(choice -> choice.location().isEmpty())
+                .map(choice ->
+                        name + " is not measured: it needs " + choice.peer().needs());
+    }
+}

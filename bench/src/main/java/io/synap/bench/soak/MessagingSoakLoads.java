@@ -1,0 +1,213 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.soak.SoakFindings.Kind;
+import io.synap.client.SynapClient;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.live.Listening;
+import io.synap.client.live.Live;
+import io.synap.client.pubsub.PubSubItem;
+import io.synap.client.queue.BlockingDeadLetters;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.DeadLetterFilter;
+import io.synap.client.queue.Delivery;
+import io.synap.client.queue.PublishOptions;
+import io.synap.client.queue.QueueSettings;
+import io.synap.client.queue.StoredMessage;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomItem;
+import io.synap.client.room.RoomSettings;
+import io.synap.client.room.SharedGroupSettings;
+import io.synap.client.work.Handler;
+import io.synap.client.work.WorkerListener;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The loads with a publisher and a consumer, on separate connections: a queue, a shared group, a followed room and a
+ * channel. Closing the clients ends the consumers. Confined to the thread that sets up the run.
+ */
+final class MessagingSoakLoads {
+    static final Duration LEASE = Duration.ofSeconds(3);
+
+    /** The failures of these workers are planned; the verifier detects lost messages. */
+    static final WorkerListener SILENT = new WorkerListener() {};
+
+    /** So the queue always has messages that only the server knows, and a kill can lose. */
+    private static final Duration DELAY = Duration.ofSeconds(2);
+
+    private static final Duration BACKOFF = Duration.ofMillis(100);
+    private static final Duration SLOW_HANDLER = Duration.ofMillis(500);
+    private static final int DELIVERIES_MAX = 3;
+    private static final int RETRIED_EVERY = 10;
+    private static final int DEAD_EVERY = 50;
+    private static final int SLOW_EVERY = 101;
+    private static final int EVENTS_KEPT = 2_000;
+    private static final int DEAD_LETTERS_MAX = 100;
+
+    private final SoakContext run;
+    private final SynapClient publisher;
+    private final SynapClient consumer;
+
+    MessagingSoakLoads(SoakContext run, SynapClient publisher, SynapClient consumer) {
+        this.run = run;
+        this.publisher = publisher;
+        this.consumer = consumer;
+    }
+
+    /** Some messages fail once, and some always, which makes them dead letters. */
+    SoakLoad queue(String name) {
+        BlockingQueues<String> queues = publisher.queues().blocking();
+        queues.create(name, QueueSettings.none().maxDeliveries(DELIVERIES_MAX).backoff(BACKOFF, DELAY));
+        AckedWriteVerifier verifier = run.verifier(name);
+        work(name, delivery -> {
+            if (AckedWriteVerifier.number(delivery.payload()) % DEAD_EVERY == 0) {
+                throw new IllegalStateException("planned dead letter");
+            }
+            handle(verifier, delivery.payload(), delivery.deliveryCount());
+        });
+        DeliveryCheckedLoad messages = new DeliveryCheckedLoad(
+                verifier,
+                (_, value) -> queues.publish(name, value, PublishOptions.none().delay(DELAY)));
+        return new SoakLoad() {
+            @Override
+            public void step() throws IOException, InterruptedException {
+                if (verifier.written() % DEAD_EVERY == 0) {
+                    collect(queues.deadLetters(), name, verifier);
+                }
+                messages.step();
+            }
+
+            @Override
+            public void finish() throws IOException, InterruptedException {
+                messages.finish(() -> collect(queues.deadLetters(), name, verifier));
+            }
+        };
+    }
+
+    void work(String queue, Handler.OfOne<Delivery<String>> handler) {
+        watch(
+                queue,
+                consumer.queues()
+                        .worker(queue)
+                        .concurrency(4)
+                        .lease(LEASE)
+                        .listener(SILENT)
+                        .handle(handler)
+                        .ended());
+    }
+
+    private static void collect(BlockingDeadLetters<String> letters, String queue, AckedWriteVerifier verifier) {
+        List<Long> ids =
+                letters.list(queue, DeadLetterFilter.all(), DEAD_LETTERS_MAX, Optional.empty()).letters().stream()
+                        .map(StoredMessage::messageId)
+                        .toList();
+        ids.forEach(id -> verifier.received(letters.get(queue, id).payload()));
+        if (!ids.isEmpty()) {
+            letters.remove(queue, ids);
+        }
+    }
+
+    /** A room with retention and a shared group, which has the name of the room. */
+    SoakLoad group(String name) {
+        BlockingRooms<String> rooms = room(name);
+        publisher
+                .rooms()
+                .group(name, name)
+                .blocking()
+                .create(
+                        From.first(),
+                        SharedGroupSettings.unchanged()
+                                .lease(LEASE)
+                                .maxDeliveries(100)
+                                .backoff(BACKOFF, DELAY));
+        AckedWriteVerifier verifier = run.verifier(name);
+        watch(
+                name,
+                consumer.rooms()
+                        .worker(name, name)
+                        .concurrency(4)
+                        .lease(LEASE)
+                        .listener(SILENT)
+                        .handle(delivery -> handle(verifier, delivery.value(), delivery.deliveryCount()))
+                        .ended());
+        return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
+    }
+
+    static void handle(AckedWriteVerifier verifier, String value, int delivery) throws InterruptedException {
+        long number = AckedWriteVerifier.number(value);
+        if (number % RETRIED_EVERY == 0 && delivery == 1) {
+            throw new IllegalStateException("planned retry");
+        }
+        if (number % SLOW_EVERY == 0) {
+            Thread.sleep(SLOW_HANDLER);
+        }
+        verifier.received(value);
+    }
+
+    /** A subscriber of a room must receive each event once and in order. */
+    SoakLoad follow(String name) {
+        BlockingRooms<String> rooms = room(name);
+        AckedWriteVerifier verifier = run.verifier(name);
+        AtomicLong last = new AtomicLong(-1);
+        Listening listening = Live.forEach(consumer.rooms().follow(name, From.first()), item -> {
+            if (item instanceof RoomItem.Event<String> event) {
+                long offset = event.event().offset();
+                inOrder(name, last.getAndSet(offset), offset);
+                verifier.received(event.event().value());
+            } else if (item instanceof RoomItem.NotRecovered<String>
+                    && !run.plan().syncsWrites()) {
+                last.set(-1);
+            }
+        });
+        watch(name, listening.ended());
+        return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
+    }
+
+    /** A subscriber of a channel must receive each message once and in order, except around a kill. */
+    SoakLoad channel(String name) {
+        AckedWriteVerifier verifier = run.verifier(name, run.outages()::unheard);
+        AtomicLong last = new AtomicLong(-1);
+        Listening listening = Live.forEach(consumer.pubsub().subscribe(name), item -> {
+            if (item instanceof PubSubItem.Message<String> message) {
+                long number = AckedWriteVerifier.number(message.payload());
+                inOrder(name, last.getAndSet(number), number);
+                verifier.received(message.payload());
+            }
+        });
+        watch(name, listening.ended());
+        // The answer follows that of the subscription, on the same connection.
+        var _ = consumer.pubsub().blocking().subscribers(name);
+        return new DeliveryCheckedLoad(
+                verifier, (_, value) -> publisher.pubsub().blocking().publish(name, value));
+    }
+
+    private BlockingRooms<String> room(String name) {
+        BlockingRooms<String> rooms = publisher.rooms().blocking();
+        rooms.create(name, RoomSettings.unchanged().keepEvents(EVENTS_KEPT));
+        return rooms;
+    }
+
+    private void inOrder(String name, long before, long next) {
+        if (next <= before) {
+            run.findings().fault(Kind.ERROR, name + ": received " + next + " after " + before);
+        }
+    }
+
+    /** A consumer has to outlast every kill. */
+    private void watch(String name, CompletionStage<Void> ended) {
+        var _ = ended.exceptionally(reason -> {
+            Throwable cause = reason instanceof CompletionException ? reason.getCause() : reason;
+            if (!(cause instanceof SynapClientException failed && failed.is(ClientFault.CLIENT_CLOSED))) {
+                run.findings().fault(Kind.ERROR, name + ": the consumer has ended: " + reason);
+            }
+            return null;
+        });
+    }
+}

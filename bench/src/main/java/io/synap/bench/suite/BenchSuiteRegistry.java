@@ -1,0 +1,419 @@
+package io.synap.bench.suite;
+
+import io.synap.bench.broker.AmqpBenchClient;
+import io.synap.bench.broker.BrokerBenchClient;
+import io.synap.bench.broker.JetStreamClient;
+import io.synap.bench.broker.KafkaBenchClient;
+import io.synap.bench.broker.KeyWriteBenchClient;
+import io.synap.bench.broker.KvBenchConnection.Protocol;
+import io.synap.bench.broker.RedisListBenchClient;
+import io.synap.bench.broker.RespStreamBenchClient;
+import io.synap.bench.broker.SynapQueueBenchClient;
+import io.synap.bench.harness.BenchWorkloadSettings;
+import io.synap.bench.harness.BenchmarkTarget;
+import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.pubsub.NatsPubSubProtocol;
+import io.synap.bench.pubsub.PubSubBenchProtocol;
+import io.synap.bench.pubsub.PubSubBenchTopology;
+import io.synap.bench.pubsub.RespPubSubProtocol;
+import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.row.ApiBenchmarkContext;
+import io.synap.bench.row.ApiBenchmarkScripts;
+import io.synap.bench.row.BrokerThroughputBenchmark;
+import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
+import io.synap.bench.row.ClientLibraryBenchmark;
+import io.synap.bench.row.ClusterKvBenchmark;
+import io.synap.bench.row.CollectionsBenchmark;
+import io.synap.bench.row.FanoutBenchmark;
+import io.synap.bench.row.FeatureOverheadBenchmark;
+import io.synap.bench.row.FullSyncBenchmark;
+import io.synap.bench.row.HttpBenchmark;
+import io.synap.bench.row.IdleClusterBenchmark;
+import io.synap.bench.row.IdleServerBenchmark;
+import io.synap.bench.row.IdleWebSocketBenchmark;
+import io.synap.bench.row.KeyMemoryBenchmark;
+import io.synap.bench.row.KeyspaceGrowthBenchmark;
+import io.synap.bench.row.KvStoresBenchmark;
+import io.synap.bench.row.KvStoresBenchmark.Store;
+import io.synap.bench.row.LatencyBenchmark;
+import io.synap.bench.row.LiveTailBenchmark;
+import io.synap.bench.row.LogVolumeBenchmark;
+import io.synap.bench.row.MemorySizingBenchmark;
+import io.synap.bench.row.MessageMemoryBenchmark;
+import io.synap.bench.row.MonitoringOverheadBenchmark;
+import io.synap.bench.row.PatternMiningBenchmark;
+import io.synap.bench.row.QueueDepthBenchmark;
+import io.synap.bench.row.QueueDrainBenchmarks;
+import io.synap.bench.row.ReplicationLagBenchmark;
+import io.synap.bench.row.ReplicationOverheadBenchmark;
+import io.synap.bench.row.RestartBenchmark;
+import io.synap.bench.row.RoomFanoutBenchmark;
+import io.synap.bench.row.SlowReplicaBenchmark;
+import io.synap.bench.row.SnapshotLatencyBenchmark;
+import io.synap.bench.row.ThroughputBenchmark;
+import io.synap.bench.row.ThroughputBenchmark.Work;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.system.ChildProcessRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The list of all suites and their rows, for {@code --suite} and for the subcommands. A further suite is an entry here
+ * and the text of its method in {@link BenchmarkSuite}. Thread-safe, no state.
+ */
+public final class BenchSuiteRegistry {
+    /**
+     * A suite.
+     *
+     * @param summary one sentence for the help
+     * @param usual the default sizes
+     * @param quick those with {@code --quick}
+     */
+    public record Entry(BenchmarkSuite suite, String summary, Sizes usual, Sizes quick, Consumer<SuitePlan> planner) {
+        public String name() {
+            return suite.id();
+        }
+
+        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours ours, CompetitorSelection peers) {
+            SuitePlan plan = new SuitePlan(children, ours, peers);
+            planner.accept(plan);
+            return plan;
+        }
+
+        BenchWorkloadSettings settings(BenchRunSettings request) {
+            Sizes sizes = request.quick() ? quick : usual;
+            Duration steady = Duration.ofSeconds(Objects.requireNonNullElse(request.seconds(), sizes.seconds()));
+            return new BenchWorkloadSettings(
+                    request.rounds(),
+                    request.quick(),
+                    Objects.requireNonNullElse(request.keys(), sizes.keys()),
+                    request.requestsPerSecond(),
+                    steady,
+                    steady.multipliedBy(2),
+                    request.clients());
+        }
+    }
+
+    /** See {@link BenchRunSettings}. */
+    public record Sizes(long keys, int seconds) {}
+
+    private static final int MEMBERS = 3;
+
+    // The subcommands kv and replica also measure rows of other suites, which therefore have their sizes.
+    private static final Sizes KEYS = new Sizes(5_000_000, 3);
+    private static final Sizes QUICK_KEYS = new Sizes(200_000, 2);
+    private static final Sizes REPLICAS = new Sizes(10_000_000, 4);
+    private static final Sizes QUICK_REPLICAS = new Sizes(1_000_000, 2);
+
+    public static final List<Entry> ALL = List.of(
+            new Entry(
+                    BenchmarkSuite.KV,
+                    "Keys, compared with Redis, Valkey, memcached, Hazelcast and Infinispan.",
+                    KEYS,
+                    QUICK_KEYS,
+                    BenchSuiteRegistry::keys),
+            new Entry(
+                    BenchmarkSuite.SIZE,
+                    "Millions of keys, compared with Redis and Valkey: growth, restarts, snapshots.",
+                    KEYS,
+                    QUICK_KEYS,
+                    BenchSuiteRegistry::size),
+            new Entry(
+                    BenchmarkSuite.COLLECTIONS,
+                    "Hashes, lists, sets, sorted sets and scripts, compared with Redis and Valkey.",
+                    KEYS,
+                    QUICK_KEYS,
+                    BenchSuiteRegistry::collections),
+            new Entry(
+                    BenchmarkSuite.QUEUE,
+                    "Queues, compared with RabbitMQ, Redis lists and NATS JetStream.",
+                    new Sizes(5_000_000, 2),
+                    new Sizes(1_000_000, 2),
+                    BenchSuiteRegistry::queues),
+            new Entry(
+                    BenchmarkSuite.STREAM,
+                    "Event streams, compared with Redis Streams, NATS JetStream and Kafka.",
+                    new Sizes(5_000_000, 2),
+                    new Sizes(1_000_000, 2),
+                    BenchSuiteRegistry::streams),
+            new Entry(
+                    BenchmarkSuite.PUBSUB,
+                    "Pub/sub, compared with Redis and NATS.",
+                    new Sizes(0, 2),
+                    new Sizes(0, 2),
+                    BenchSuiteRegistry::pubSub),
+            new Entry(
+                    BenchmarkSuite.HTTP,
+                    "GET and PUT over HTTP, beside the GET of Redis and Valkey.",
+                    new Sizes(0, 0),
+                    new Sizes(0, 0),
+                    BenchSuiteRegistry::http),
+            new Entry(
+                    BenchmarkSuite.WEBSOCKET,
+                    "WebSockets: a room with many subscribers, idle connections, a queue.",
+                    new Sizes(0, 5),
+                    new Sizes(0, 2),
+                    BenchSuiteRegistry::webSocket),
+            new Entry(
+                    BenchmarkSuite.CLIENT,
+                    "The Java client compared with Lettuce, both on a Synap server, and a worker on a queue.",
+                    new Sizes(0, 0),
+                    new Sizes(0, 0),
+                    BenchSuiteRegistry::client),
+            new Entry(
+                    BenchmarkSuite.SCALING,
+                    "The cost of a key, a connection, a group and a node, and predictions from them beside"
+                            + " measurements.",
+                    new Sizes(0, 10),
+                    new Sizes(0, 2),
+                    BenchSuiteRegistry::scaling),
+            new Entry(
+                    BenchmarkSuite.REPLICA,
+                    "Replicas, compared with Redis: lag and cost.",
+                    REPLICAS,
+                    QUICK_REPLICAS,
+                    BenchSuiteRegistry::replica),
+            new Entry(
+                    BenchmarkSuite.SYNC,
+                    "Replicas that are behind, compared with Redis: a copy of all data, a slow replica.",
+                    REPLICAS,
+                    QUICK_REPLICAS,
+                    BenchSuiteRegistry::sync),
+            new Entry(
+                    BenchmarkSuite.CLUSTER,
+                    "Three members, compared with a single server, and with three nodes of etcd, RabbitMQ and"
+                            + " Hazelcast.",
+                    new Sizes(0, 3),
+                    new Sizes(0, 2),
+                    BenchSuiteRegistry::cluster),
+            new Entry(
+                    BenchmarkSuite.LOGS,
+                    "Log analysis, API monitoring and jobs, over HTTP.",
+                    new Sizes(1_000_000, 0),
+                    new Sizes(40_000, 0),
+                    BenchSuiteRegistry::logs),
+            new Entry(
+                    BenchmarkSuite.FEATURES,
+                    "The cost of TLS, logins, rate limits and traces; long lists; an idle server.",
+                    new Sizes(0, 0),
+                    new Sizes(0, 0),
+                    BenchSuiteRegistry::features));
+
+    private BenchSuiteRegistry() {}
+
+    public static Optional<Entry> named(String name) {
+        return ALL.stream().filter(entry -> entry.name().equals(name)).findFirst();
+    }
+
+    /**
+     * The rows to measure in each suite that has any. A row without the name of a suite is measured where it is usual,
+     * and only otherwise where it is on request.
+     *
+     * @param asked as {@code ROW} or {@code SUITE.ROW}; if empty, the usual rows, or with {@code everything} all rows
+     * @throws IllegalArgumentException if no suite has an asked row
+     */
+    public static Map<Entry, List<String>> choose(
+            List<Entry> suites,
+            List<String> asked,
+            boolean everything,
+            ChildProcessRegistry children,
+            SuitePlan.Ours ours) {
+        Set<String> usualAnywhere = new HashSet<>();
+        suites.forEach(suite -> usualAnywhere.addAll(
+                suite.plan(children, ours, CompetitorSelection.NONE).usualRows()));
+        Map<Entry, List<String>> chosen = new LinkedHashMap<>();
+        Set<String> known = new LinkedHashSet<>();
+        Set<String> unknown = new LinkedHashSet<>(asked);
+        for (Entry suite : suites) {
+            SuitePlan plan = suite.plan(children, ours, CompetitorSelection.NONE);
+            List<String> all = List.copyOf(plan.rows().keySet());
+            List<String> usual = plan.usualRows();
+            String prefix = suite.name() + ".";
+            all.forEach(row -> known.add(suites.size() == 1 ? row : prefix + row));
+            for (String name : asked.isEmpty() ? (everything ? all : usual) : asked) {
+                String row = name.startsWith(prefix) ? name.substring(prefix.length()) : name;
+                if (usualAnywhere.contains(name) ? usual.contains(row) : all.contains(row)) {
+                    chosen.computeIfAbsent(suite, _ -> new ArrayList<>()).add(row);
+                    unknown.remove(name);
+                }
+            }
+        }
+        if (!unknown.isEmpty()) {
+            throw new IllegalArgumentException("unknown row " + String.join(", ", unknown) + "; the rows are " + known);
+        }
+        return chosen;
+    }
+
+    private static void keys(SuitePlan plan) {
+        for (int pipeline : List.of(64, 16, 1)) {
+            throughput(
+                    plan,
+                    "p" + pipeline,
+                    BenchPersistenceMode.NONE,
+                    new Work("SET", pipeline),
+                    new Work("GET", pipeline));
+        }
+        throughput(plan, "aof", BenchPersistenceMode.EVERYSEC, new Work("SET", 16), new Work("SET", 64));
+        throughput(plan, "always", BenchPersistenceMode.ALWAYS, new Work("SET", 1));
+        List<BenchmarkTarget<Store>> stores = withRedis(plan, new Store(Protocol.RESP, false));
+        plan.peer("memcached").ifPresent(addTo(stores, "memcached", new Store(Protocol.MEMCACHED, false)));
+        plan.peer("hazelcast").ifPresent(addTo(stores, "Hazelcast", new Store(Protocol.HAZELCAST, true)));
+        plan.peer("infinispan").ifPresent(addTo(stores, "Infinispan", new Store(Protocol.RESP, true)));
+        plan.besideRedis()
+                .add("memory", new KeyMemoryBenchmark())
+                .add("stores", new KvStoresBenchmark(stores))
+                .add("latency", new LatencyBenchmark("latency", "GET and SET", LoadProtocol.KEYS, 25_000));
+        plan.offer(BenchSuiteRegistry::http);
+        plan.offer(BenchSuiteRegistry::size);
+        plan.offer(BenchSuiteRegistry::collections);
+    }
+
+    private static void throughput(SuitePlan plan, String name, BenchPersistenceMode persistence, Work... works) {
+        plan.add(name, new ThroughputBenchmark(name, persistence, List.of(works)));
+    }
+
+    private static void size(SuitePlan plan) {
+        plan.besideRedis()
+                .add("growth", new KeyspaceGrowthBenchmark())
+                .add("restart", new RestartBenchmark())
+                .add("snapshot", new SnapshotLatencyBenchmark());
+    }
+
+    private static void collections(SuitePlan plan) {
+        plan.besideRedis().add("collections", new CollectionsBenchmark());
+    }
+
+    private static void queues(SuitePlan plan) {
+        List<BenchmarkTarget<BrokerBenchClient>> targets = plan.targets(new SynapQueueBenchClient());
+        Optional<BenchServerProvider> rabbit = plan.peer("rabbitmq");
+        rabbit.ifPresent(addTo(targets, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+        rabbit.ifPresent(addTo(targets, "RabbitMQ classic", new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC)));
+        for (BenchServerProvider peer : plan.likeRedis()) {
+            targets.add(new BenchmarkTarget<>(title(peer) + " list", peer, new RedisListBenchClient()));
+        }
+        // JetStream cannot be configured to fsync before it confirms.
+        List<BenchmarkTarget<BrokerBenchClient>> synced = List.copyOf(targets);
+        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.QUEUE));
+        plan.add("everysec", new BrokerThroughputBenchmark("queue.everysec", Spec.QUEUE, targets))
+                .add("always", new BrokerThroughputBenchmark("queue.always", Spec.SYNCED_PUBLISH, synced))
+                .add("memory", new MessageMemoryBenchmark("queue", "messages", targets))
+                .add("depth", new QueueDepthBenchmark());
+    }
+
+    private static void streams(SuitePlan plan) {
+        List<BenchmarkTarget<BrokerBenchClient>> targets = withRedis(plan, new RespStreamBenchClient());
+        plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.STREAM));
+        plan.peer("kafka").ifPresent(addTo(targets, "Kafka", new KafkaBenchClient()));
+        plan.besideRedis()
+                .add("append", new BrokerThroughputBenchmark("stream.append", Spec.APPEND, targets))
+                .add("read", new BrokerThroughputBenchmark("stream.read", Spec.READ, targets))
+                .add("memory", new MessageMemoryBenchmark("stream", "events", targets))
+                .add("latency", new LatencyBenchmark("stream.latency", "XADD, everysec", LoadProtocol.STREAMS, 25_000));
+    }
+
+    private static void pubSub(SuitePlan plan) {
+        fanout(plan, "resp-1", "1 subscriber", PubSubBenchTopology.oneChannel(), 1);
+        fanout(plan, "resp-10", "10 subscribers", PubSubBenchTopology.oneChannel(), 10);
+        fanout(
+                plan,
+                "patterns",
+                "10 subscribers, 1 of 1,000 patterns matches",
+                PubSubBenchTopology.patterns(1_000),
+                10);
+        fanout(plan, "many-channels", "10,000 channels on a connection", PubSubBenchTopology.channels(10_000), 1);
+    }
+
+    private static void fanout(
+            SuitePlan plan, String name, String title, PubSubBenchTopology subject, int subscribers) {
+        List<BenchmarkTarget<PubSubBenchProtocol>> targets = withRedis(plan, new RespPubSubProtocol());
+        plan.peer("nats").ifPresent(addTo(targets, "NATS", new NatsPubSubProtocol()));
+        plan.add(name, new FanoutBenchmark("pubsub." + name, title, subject, subscribers, targets));
+    }
+
+    private static void http(SuitePlan plan) {
+        plan.besideRedis()
+                .add("http", new HttpBenchmark())
+                .add("latency", new LatencyBenchmark("http.latency", "HTTP GET and PUT", LoadProtocol.HTTP, 10_000))
+                .add("monitor", new MonitoringOverheadBenchmark());
+    }
+
+    private static void webSocket(SuitePlan plan) {
+        plan.add("room-1000", new RoomFanoutBenchmark())
+                .add("idle-20000", new IdleWebSocketBenchmark())
+                .add("queue", QueueDrainBenchmarks::webSocket);
+    }
+
+    private static void client(SuitePlan plan) {
+        plan.add("kv", new ClientLibraryBenchmark()).add("worker", QueueDrainBenchmarks::worker);
+    }
+
+    private static void scaling(SuitePlan plan) {
+        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+    }
+
+    private static void replica(SuitePlan plan) {
+        plan.besideRedis().add("lag", new ReplicationLagBenchmark()).add("cost", new ReplicationOverheadBenchmark());
+        plan.offer(BenchSuiteRegistry::sync);
+    }
+
+    private static void sync(SuitePlan plan) {
+        plan.besideRedis().add("sync", new FullSyncBenchmark()).add("slow", new SlowReplicaBenchmark());
+    }
+
+    private static void cluster(SuitePlan plan) {
+        plan.asCluster(MEMBERS);
+        List<BenchmarkTarget<BrokerBenchClient>> keys = plan.targets(new KeyWriteBenchClient(Protocol.RESP));
+        List<BenchmarkTarget<BrokerBenchClient>> queues = plan.targets(new SynapQueueBenchClient());
+        plan.peer("etcd", MEMBERS).ifPresent(addTo(keys, "etcd", new KeyWriteBenchClient(Protocol.ETCD)));
+        plan.peer("hazelcast", MEMBERS)
+                .ifPresent(addTo(keys, "Hazelcast in memory", new KeyWriteBenchClient(Protocol.HAZELCAST)));
+        plan.peer("rabbitmq", MEMBERS)
+                .ifPresent(addTo(queues, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+        plan.add("set", new BrokerThroughputBenchmark("cluster.set", Spec.SET, keys))
+                .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
+                .add("keys", new ClusterKvBenchmark())
+                .add("idle", new IdleServerBenchmark("cluster", false));
+    }
+
+    private static void logs(SuitePlan plan) {
+        plan.add("lines", ApiBenchmarkContext.row(LogVolumeBenchmark::measure))
+                .add("tail", ApiBenchmarkContext.row(LiveTailBenchmark::measure))
+                .add("files", ApiBenchmarkContext.row(ApiBenchmarkScripts::files))
+                .add("mine", new PatternMiningBenchmark())
+                .add("requests", ApiBenchmarkContext.row(ApiBenchmarkScripts::requests))
+                .add("jobs", ApiBenchmarkContext.row(ApiBenchmarkScripts::jobs));
+    }
+
+    private static void features(SuitePlan plan) {
+        FeatureOverheadBenchmark.ALL.forEach(row -> plan.add(row.name(), row));
+        plan.besideRedis()
+                .add("lists", ApiBenchmarkContext.row(ApiBenchmarkScripts::lists))
+                .add("idle", new IdleServerBenchmark("features", true));
+    }
+
+    /** Synap and the peers that can stand in for Redis, all with the same client. */
+    private static <C> List<BenchmarkTarget<C>> withRedis(SuitePlan plan, C client) {
+        List<BenchmarkTarget<C>> targets = plan.targets(client);
+        plan.likeRedis().forEach(peer -> targets.add(new BenchmarkTarget<>(title(peer), peer, client)));
+        return targets;
+    }
+
+    private static <C> Consumer<BenchServerProvider> addTo(List<BenchmarkTarget<C>> targets, String name, C client) {
+        return peer -> targets.add(new BenchmarkTarget<>(name, peer, client));
+    }
+
+    private static String title(BenchServerProvider peer) {
+        return BenchServerProvider.title(peer.name());
+    }
+}

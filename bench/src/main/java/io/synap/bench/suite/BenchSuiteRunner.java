@@ -1,0 +1,86 @@
+package io.synap.bench.suite;
+
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.report.BenchScenarioResult;
+import io.synap.bench.server.BenchServerProvider;
+import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.system.ChildProcessRegistry;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Measures the rows of a suite one after another. If a row fails, the others are still measured. If a peer fails, its
+ * row is measured again without it. Confined to the measuring thread.
+ */
+public record BenchSuiteRunner(
+        ChildProcessRegistry children, SuitePlan.Ours ours, BenchRunSettings request, PrintWriter progress) {
+    /** @param versions of the peers, for the description of the machine */
+    public record Outcome(List<BenchScenarioResult> rows, String versions) {}
+
+    /** @param rows names from {@link SuitePlan#rows} */
+    public Outcome run(BenchSuiteRegistry.Entry suite, List<String> rows, CompetitorSelection peers)
+            throws InterruptedException {
+        SuitePlan plan = suite.plan(children, ours, peers);
+        plan.notes().forEach(this::say);
+        List<String> versions = new ArrayList<>();
+        for (BenchServerProvider peer : plan.used().values()) {
+            versions.add(version(peer));
+        }
+        List<BenchScenarioResult> results = new ArrayList<>();
+        for (String row : rows) {
+            say(suite.name() + ": " + row);
+            measure(suite, row, peers, results);
+        }
+        return new Outcome(results, versions.isEmpty() ? "no peers" : String.join(", ", versions));
+    }
+
+    private String version(BenchServerProvider peer) throws InterruptedException {
+        try {
+            return peer.version();
+        } catch (IOException | MeasurementException e) {
+            say(peer.name() + " does not tell its version: " + e.getMessage());
+            return peer.name() + " of unknown version";
+        }
+    }
+
+    /** Adds the result of the row, and one failure for each peer that has failed in it. */
+    private void measure(
+            BenchSuiteRegistry.Entry suite, String name, CompetitorSelection peers, List<BenchScenarioResult> results)
+            throws InterruptedException {
+        SuitePlan plan = suite.plan(children, ours, peers);
+        BenchmarkEnvironment env = plan.environment(suite.settings(request), progress);
+        BenchmarkScenario row = plan.rows().get(name);
+        BenchScenarioResult result =
+                row == null ? new BenchScenarioResult.Skipped(name, "it needs a peer") : measure(name, row, env);
+        Optional<String> peer = env.turn().filter(plan.used()::containsKey);
+        if (result instanceof BenchScenarioResult.Failed failed && peer.isPresent()) {
+            say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
+            measure(suite, name, peers.without(peer.get()), results);
+            results.add(new BenchScenarioResult.Failed(name + " with " + peer.get(), failed.reason()));
+        } else {
+            results.add(result);
+        }
+    }
+
+    private static BenchScenarioResult measure(String name, BenchmarkScenario row, BenchmarkEnvironment env)
+            throws InterruptedException {
+        try {
+            return env.measure(name, row);
+        } catch (MeasurementException e) {
+            return new BenchScenarioResult.Failed(name, String.valueOf(e.getMessage()));
+        } catch (IOException | RuntimeException e) {
+            // The client libraries of peers throw unchecked exceptions.
+            return new BenchScenarioResult.Failed(name, e.toString());
+        }
+    }
+
+    private void say(String line) {
+        progress.println(line);
+        progress.flush();
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.bench.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.bench.system.ChildProcessRegistry;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CompetitorSelectionTest {
+    @Test
+    void anyProgramCanBeAPeerBesideThoseOfTheCatalogue(@TempDir Path folder) {
+        CompetitorSelection peers = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
+
+        assertThat(peers.resp()).startsWith("redis", "valkey").endsWith("keydb");
+        try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
+            assertThat(peers.source("keydb", children, 1).map(BenchServerProvider::name))
+                    .hasValue("keydb");
+            assertThat(peers.without("keydb").source("keydb", children, 1)).isEmpty();
+        }
+    }
+
+    @Test
+    void wrongChoicesAreRefused() {
+        assertThatThrownBy(() -> CompetitorSelection.parse(List.of("reddis")))
+                .hasMessageContaining("unknown peer reddis; the peers are [redis,");
+        assertThatThrownBy(() -> CompetitorSelection.parse(List.of("valkey=/no/such")))
+                .hasMessageContaining("no program at '/no/such'");
+        assertThatThrownBy(() -> CompetitorSelection.parse(List.of("synap=/bin/sh")))
+                .hasMessageContaining("is not synap");
+        assertThatThrownBy(() -> CompetitorSelection.parse(List.of("../x=/bin/sh")))
+                .hasMessageContaining("lower-case letters");
+        assertThatThrownBy(() -> CompetitorSelection.parse(List.of("none", "redis")))
+                .hasMessageContaining("cannot be combined");
+    }
+}

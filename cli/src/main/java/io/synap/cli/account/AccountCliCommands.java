@@ -1,0 +1,179 @@
+package io.synap.cli.account;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+import static io.synap.cli.command.CliResultPrinter.result;
+import static io.synap.cli.command.CliResultPrinter.rows;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.PasswordPrompt;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The commands on users, API keys and roles. Stateless. */
+public final class AccountCliCommands {
+    private static final CliResultPrinter MESSAGE =
+            done(answer -> answer.get("message").text());
+
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "username", "");
+    private static final CliParameter<List<String>> ROLES = CliParameter.texts(
+            "--role ROLE", "roles", "A role, such as admin, operator, writer or reader; can be repeated.");
+    private static final CliParameter<List<String>> GRANTS = CliParameter.texts(
+            "--grant RESOURCE=ACTIONS",
+            "",
+            "A permission, such as queue:jobs-*=read,write or kv=read; can be repeated. Actions: read, write,"
+                    + " configure, admin, all; inspect for queues; -@dangerous for *.");
+    private static final CliParameter<String> ROLE = CliParameter.text("NAME", "name", "");
+    private static final CliParameter<String> KEY_NAME = CliParameter.text("NAME", "name", "Describes the key.");
+    private static final CliParameter<String> OWNER =
+            CliParameter.text("--owner USER", "username", "The owner, whose rights limit the key; default: you.");
+    private static final CliParameter<List<String>> NETWORKS = CliParameter.texts(
+            "--from NETWORK", "allowed_ips", "From where the key can be used, such as 10.0.0.0/8; can be repeated.");
+    private static final CliParameter<Duration> EXPIRES =
+            CliParameter.time("--expires TIME", "", "The lifetime of the key, such as 30d; default: without end.");
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+
+    private AccountCliCommands() {}
+
+    public static CliCommandGroup users() {
+        CliCommandGroup users = new CliCommandGroup("user", "Manage users.");
+        users.command(
+                        "add",
+                        "Create a user. The password is asked for, or read from standard input.",
+                        NAME,
+                        ROLES,
+                        GRANTS)
+                .runs(run -> MESSAGE.print(
+                        run,
+                        run.call(
+                                "user.create",
+                                granting(run)
+                                        .text(
+                                                "password",
+                                                PasswordPrompt.readNew(run.context(), "Password of the user")))));
+        users.command("list", "List users.")
+                .calls(
+                        "user.list",
+                        rows(
+                                "users",
+                                new TableColumns("username", "enabled")
+                                        .column("roles", "roles", AccountCliCommands::joined)
+                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+        users.command("show", "Show a user.", NAME).calls("user.get", result());
+        users.command("remove", "Remove a user with its API keys.", NAME).calls("user.remove", MESSAGE);
+        users.command(
+                        "password",
+                        "Change a password. It is asked for, or read from standard input; for your own, the present"
+                                + " one in the first line.",
+                        CliParameter.text("[NAME]", "username", "Default: your own."))
+                .runs(AccountCliCommands::changePassword);
+        users.command("grant", "Replace the roles, the permissions or both of a user.", NAME, ROLES, GRANTS)
+                .runs(run -> MESSAGE.print(run, run.call("user.change", granting(run))));
+        users.command("enable", "Let a user log in again.", NAME)
+                .runs(run ->
+                        MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", true))));
+        users.command("disable", "Refuse a user, also on open connections.", NAME)
+                .runs(run ->
+                        MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", false))));
+        users.command("me", "Show who you are for the server, and what you may do.")
+                .calls("auth.me", result());
+        return users;
+    }
+
+    public static CliCommandGroup keys() {
+        CliCommandGroup keys = new CliCommandGroup("key", "Manage API keys.");
+        keys.command(
+                        "add",
+                        "Create an API key, and print it. It is not shown again.",
+                        KEY_NAME,
+                        OWNER,
+                        GRANTS,
+                        NETWORKS,
+                        EXPIRES)
+                .runs(run -> {
+                    CliRequestBuilder request = granting(run);
+                    run.find(EXPIRES).ifPresent(time -> request.number("expires_in_seconds", time.toSeconds()));
+                    Value created = run.call("apikey.create", request);
+                    run.output().value(created, created.get("key").get("key").text());
+                    return ExitCodes.OK;
+                });
+        keys.command("list", "List your API keys; as an administrator, all.")
+                .calls(
+                        "apikey.list",
+                        rows(
+                                "keys",
+                                new TableColumns("id", "name")
+                                        .column("owner", "username")
+                                        .column("expires", "expires_at")
+                                        .column("from", "allowed_ips", AccountCliCommands::joined)
+                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+        keys.command("remove", "Remove an API key.", ID).calls("apikey.remove", MESSAGE);
+        return keys;
+    }
+
+    public static CliCommandGroup roles() {
+        CliCommandGroup roles = new CliCommandGroup("role", "Manage roles.");
+        roles.command("list", "List roles.")
+                .calls(
+                        "role.list",
+                        rows(
+                                "roles",
+                                new TableColumns("name")
+                                        .column("built in", "built_in")
+                                        .column("permissions", "permissions", AccountCliCommands::permissions)));
+        roles.command("set", "Create or replace a role.", ROLE, GRANTS)
+                .runs(run -> MESSAGE.print(run, run.call("role.set", granting(run))));
+        roles.command("remove", "Remove a role that no user has.", ROLE).calls("role.remove", MESSAGE);
+        return roles;
+    }
+
+    private static Value joined(Value texts) {
+        return new Value.Text(texts.elements().stream().map(Value::text).collect(Collectors.joining(", ")));
+    }
+
+    /** As {@code --grant} takes them, with one action each. */
+    private static Value permissions(Value grants) {
+        return new Value.Text(grants.elements().stream()
+                .map(grant ->
+                        grant.get("resource").text() + "=" + grant.get("action").text())
+                .collect(Collectors.joining(" ")));
+    }
+
+    /** The request with the permissions of {@code --grant}. */
+    private static CliRequestBuilder granting(CliInvocation run) {
+        CliRequestBuilder request = run.request();
+        run.find(GRANTS)
+                .ifPresent(grants -> request.objects(
+                        "permissions",
+                        grants.stream().map(AccountCliCommands::grant).toList()));
+        return request;
+    }
+
+    private static CliRequestBuilder grant(String text) {
+        int equals = text.lastIndexOf('=');
+        if (equals < 1) {
+            throw new IllegalArgumentException(
+                    "'" + text + "' is no permission; use RESOURCE=ACTIONS, such as queue:jobs-*=read,write");
+        }
+        return new CliRequestBuilder()
+                .text("resource", text.substring(0, equals))
+                .texts("actions", List.of(text.substring(equals + 1).split(",", -1)));
+    }
+
+    private static int changePassword(CliInvocation run) {
+        CliRequestBuilder request = run.request();
+        Value own = run.call("auth.me", new CliRequestBuilder()).get("username");
+        if (!request.has("username") || run.firstArgument().equals(own.text())) {
+            request.text("old_password", PasswordPrompt.read(run.context(), "Present password"));
+        }
+        request.text("new_password", PasswordPrompt.readNew(run.context(), "New password"));
+        return MESSAGE.print(run, run.call("auth.password", request));
+    }
+}

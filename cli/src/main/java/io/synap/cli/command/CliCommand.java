@@ -1,0 +1,146 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.TableColumns;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import picocli.CommandLine.Model.ArgGroupSpec;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/**
+ * The definition of a command that uses a server: its name, its parameters and what it does. Confined to the thread that
+ * builds the command line. A command that sends one request and prints the result needs no class of its own:
+ *
+ * <pre>{@code
+ * kv.command("strlen", "Print the length of a value in bytes.", KEY).calls("kv.strlen", number("length"));
+ * }</pre>
+ */
+public final class CliCommand implements CliCommandNode {
+    /** The command's action; returns one of {@link ExitCodes}. */
+    @FunctionalInterface
+    public interface Action {
+        int run(CliInvocation run) throws Exception;
+    }
+
+    private final String name;
+    private final List<String> aliases = new ArrayList<>();
+    private final String description;
+    private final List<CliParameter<?>> alternatives = new ArrayList<>();
+    private final List<CliParameter<?>> parameters;
+    private Consumer<UsageMessageSpec> usage = _ -> {};
+    private Action action = _ -> ExitCodes.OK;
+    private String question = "";
+
+    public CliCommand(String name, String description, CliParameter<?>... parameters) {
+        this.name = name;
+        this.description = description;
+        this.parameters = new ArrayList<>(List.of(parameters));
+    }
+
+    @Override
+    public List<String> names() {
+        List<String> names = new ArrayList<>(aliases);
+        names.addFirst(name);
+        return names;
+    }
+
+    public CliCommand alias(String other) {
+        aliases.add(other);
+        return this;
+    }
+
+    public CliCommand with(CliParameter<?>... more) {
+        parameters.addAll(List.of(more));
+        return this;
+    }
+
+    public CliCommand with(List<? extends CliParameter<?>> more) {
+        parameters.addAll(more);
+        return this;
+    }
+
+    /** Adds options, of which exactly one is required. */
+    public CliCommand oneOf(CliParameter<?>... options) {
+        alternatives.addAll(List.of(options));
+        return this;
+    }
+
+    /** Changes the help, such as its footer. */
+    public CliCommand usage(Consumer<UsageMessageSpec> change) {
+        usage = change;
+        return this;
+    }
+
+    /** Asks the user for confirmation first. In the question {@code %s} is the first argument. */
+    public CliCommand confirm(String question) {
+        parameters.add(ConfirmationPrompt.YES);
+        this.question = question;
+        return this;
+    }
+
+    /** Sends one request with the fields of the parameters, and prints the result. */
+    public CliCommand calls(String request, CliResultPrinter printer) {
+        return runs(run -> printer.print(run, run.call(request)));
+    }
+
+    /** Prints a list that the server returns in pages. */
+    public CliCommand lists(String request, TableColumns columns) {
+        parameters.add(CliPageFetcher.LIMIT);
+        return runs(run -> CliPageFetcher.print(run, request, columns));
+    }
+
+    /** Prints the events of a subscription. In the note {@code %s} is the first argument. */
+    public CliCommand follows(String request, String note, CliSubscriptionPrinter.EventFormat format) {
+        parameters.addAll(CliSubscriptionPrinter.ALL);
+        return runs(run ->
+                CliSubscriptionPrinter.print(run, request, run.request(), note.formatted(run.firstArgument()), format));
+    }
+
+    public CliCommand runs(Action work) {
+        action = work;
+        return this;
+    }
+
+    int run(CliInvocation run) throws Exception {
+        boolean isConfirmed =
+                question.isEmpty() || ConfirmationPrompt.isConfirmed(run, question.formatted(run.firstArgument()));
+        return isConfirmed ? action.run(run) : ExitCodes.NEGATIVE;
+    }
+
+    @Override
+    public CommandSpec toSpec(CliContext context, List<String> words) {
+        Map<CliParameter<?>, ArgSpec> arguments = new LinkedHashMap<>();
+        CliInvocation invocation = new CliInvocation(this, context, arguments);
+        CommandSpec spec = invocation.spec().name(name).aliases(aliases.toArray(String[]::new));
+        if (!alternatives.isEmpty()) {
+            ArgGroupSpec.Builder group = ArgGroupSpec.builder().exclusive(true).multiplicity("1");
+            for (CliParameter<?> alternative : alternatives) {
+                ArgSpec argument = alternative.toSpec(0);
+                arguments.put(alternative, argument);
+                group.addArg(argument);
+            }
+            spec.addArgGroup(group.build());
+        }
+        int position = 0;
+        for (CliParameter<?> parameter : parameters) {
+            add(spec, arguments, parameter, position);
+            position += parameter.isOption() ? 0 : 1;
+        }
+        GlobalCliOptions.ALL.forEach(option -> add(spec, arguments, option, 0));
+        spec.parser().unmatchedOptionsArePositionalParams(parameters.stream().anyMatch(CliParameter::canBeNegative));
+        spec.usageMessage().description(description).sortOptions(false).abbreviateSynopsis(true);
+        usage.accept(spec.usageMessage());
+        return spec;
+    }
+
+    private static void add(
+            CommandSpec spec, Map<CliParameter<?>, ArgSpec> arguments, CliParameter<?> parameter, int position) {
+        ArgSpec argument = parameter.toSpec(position);
+        arguments.put(parameter, argument);
+        spec.add(argument);
+    }
+}

@@ -1,0 +1,66 @@
+package io.synap.cli.command;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Commands under one name, such as {@code synap kv}. Confined to the thread that builds the command line. */
+public final class CliCommandGroup implements CliCommandNode {
+
+    private final String name;
+    private final String description;
+    private final List<CliCommandNode> commands = new ArrayList<>();
+
+    public CliCommandGroup(String name, String description) {
+        this.name = name;
+        this.description = description;
+    }
+
+    /** Adds a command, which the caller then completes. */
+    public CliCommand command(String command, String summary, CliParameter<?>... parameters) {
+        CliCommand added = new CliCommand(command, summary, parameters);
+        commands.add(added);
+        return added;
+    }
+
+    public CliCommandGroup add(CliCommandNode command) {
+        commands.add(command);
+        return this;
+    }
+
+    @Override
+    public List<String> names() {
+        return List.of(name);
+    }
+
+    @Override
+    public CommandSpec toSpec(CliContext context, List<String> words) {
+        Usage usage = new Usage();
+        CommandSpec spec = usage.spec.name(name).add(GlobalCliOptions.HELP.toSpec(0));
+        spec.usageMessage().description(description).synopsisSubcommandLabel("COMMAND");
+        List<CliCommandNode> named = words.isEmpty()
+                ? List.of()
+                : commands.stream()
+                        .filter(each -> each.names().contains(words.getFirst()))
+                        .toList();
+        List<String> rest = named.isEmpty() ? List.of() : words.subList(1, words.size());
+        for (CliCommandNode command : named.isEmpty() ? commands : named) {
+            spec.addSubcommand(command.names().getFirst(), command.toSpec(context, rest));
+        }
+        return spec;
+    }
+
+    /** Prints the help if the command line names no command of the group. */
+    private static final class Usage implements Callable<Integer> {
+        private final CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
+
+        @Override
+        public Integer call() {
+            CommandLine line = spec.commandLine();
+            line.usage(line.getErr());
+            return ExitCodes.USAGE;
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Reads lists that the server returns in pages. Stateless. */
+public final class CliPageFetcher {
+    public static final CliParameter<Long> LIMIT = CliParameter.number(
+                    "-n, --limit N", "", "Maximum number to list; default: 100; 0 for all.")
+            .withDefault(100L);
+
+    private static final long PAGE_MAX = 500;
+
+    private CliPageFetcher() {}
+
+    /** Prints up to {@code --limit} objects, and a note if there may be more. */
+    public static int print(CliInvocation run, String command, TableColumns columns) {
+        CliOutput output = run.output();
+        List<Value> found = new ArrayList<>();
+        boolean hasMore = forEach(run, command, run::request, found::add);
+        columns.print(output, found);
+        noteIf(hasMore, output);
+        return ExitCodes.OK;
+    }
+
+    /** Emits up to {@code --limit} objects, and returns whether there may be more. */
+    public static boolean forEach(
+            CliInvocation run, String command, Supplier<CliRequestBuilder> request, Consumer<Value> taker) {
+        long limit = run.get(LIMIT);
+        long taken = 0;
+        Optional<String> cursor = Optional.empty();
+        do {
+            long most = limit == 0 ? PAGE_MAX : Math.min(PAGE_MAX, limit - taken);
+            Value page = page(run, command, request.get().number("limit", most), cursor);
+            page.get("data").elements().forEach(taker);
+            taken += page.get("data").elements().size();
+            cursor = page.get("metadata").get("cursor").textIfAny();
+        } while (cursor.isPresent() && (limit == 0 || taken < limit));
+        return cursor.isPresent();
+    }
+
+    public static void noteIf(boolean hasMore, CliOutput output) {
+        if (hasMore) {
+            output.note("there may be more; --limit 0 lists all");
+        }
+    }
+
+    /** Returns all names of a list whose pages are {@code {field: [names], cursor}}. */
+    public static List<Value> names(CliInvocation run, String command, String field) {
+        List<Value> names = new ArrayList<>();
+        Optional<String> cursor = Optional.empty();
+        do {
+            Value page = page(run, command, new CliRequestBuilder(), cursor);
+            names.addAll(page.get(field).elements());
+            cursor = page.get("cursor").textIfAny();
+        } while (cursor.isPresent());
+        return names;
+    }
+
+    private static Value page(CliInvocation run, String command, CliRequestBuilder request, Optional<String> cursor) {
+        cursor.ifPresent(at -> request.text("cursor", at));
+        return run.call(command, request);
+    }
+}

@@ -1,0 +1,89 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Prints the result of a request, and returns one of {@link ExitCodes}. */
+@FunctionalInterface
+public interface CliResultPrinter {
+    int print(CliInvocation run, Value result);
+
+    /** Prints the same, and returns {@link ExitCodes#NEGATIVE} unless a condition holds. */
+    default CliResultPrinter okIf(Predicate<Value> condition) {
+        return (run, result) -> {
+            int exitCode = print(run, result);
+            return condition.test(result) ? exitCode : ExitCodes.NEGATIVE;
+        };
+    }
+
+    /** Prints the whole result. */
+    static CliResultPrinter result() {
+        return (run, result) -> {
+            run.output().result(result);
+            return ExitCodes.OK;
+        };
+    }
+
+    /** Prints bytes unchanged. */
+    static int raw(CliInvocation run, byte[] bytes) {
+        run.output().raw(bytes);
+        run.output().flush();
+        return ExitCodes.OK;
+    }
+
+    /** Prints one field of the result. */
+    static CliResultPrinter field(String name) {
+        return (run, result) -> result().print(run, result.get(name));
+    }
+
+    /** Prints a field that holds several objects. */
+    static CliResultPrinter rows(String field, TableColumns columns) {
+        return (run, result) -> {
+            columns.print(run.output(), result.get(field).elements());
+            return ExitCodes.OK;
+        };
+    }
+
+    /** Prints a number for people, and the whole result as JSON. */
+    static CliResultPrinter number(String field) {
+        return (run, result) -> {
+            run.output().number(result, field);
+            return ExitCodes.OK;
+        };
+    }
+
+    /** Prints a text for people, and the whole result as JSON. */
+    static CliResultPrinter done(Function<Value, String> text) {
+        return (run, result) -> {
+            run.output().done(result, text.apply(result));
+            return ExitCodes.OK;
+        };
+    }
+
+    static CliResultPrinter done(String text) {
+        return done(_ -> text);
+    }
+
+    /** Prints a number and what it counts, such as {@code 3 messages removed}. */
+    static CliResultPrinter count(String field, String text) {
+        return done(result -> result.get(field).integer() + " " + text);
+    }
+
+    /**
+     * Prints how many items were changed, or a result for each if some were refused: {@code {results, done, refused}}.
+     */
+    static CliResultPrinter batch(String text) {
+        return (run, result) -> {
+            CliOutput output = run.output();
+            if (result.get("refused").integer() == 0) {
+                output.done(result, result.get("done").integer() + " " + text);
+                return ExitCodes.OK;
+            }
+            output.result(result.get("results"));
+            return ExitCodes.REJECTED;
+        };
+    }
+}

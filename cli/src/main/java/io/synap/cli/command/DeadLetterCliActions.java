@@ -1,0 +1,125 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.ProgressBar;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Selects and redrives the dead letters of a queue or of a shared group. Immutable.
+ *
+ * @param redriveCommand starts a redrive
+ * @param stateCommand returns its state: {@code {active, halted, redriven, died_again}}
+ * @param statsCommand returns how many there are, as {@code dead_letters}
+ */
+public record DeadLetterCliActions(String redriveCommand, String stateCommand, String statsCommand) {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+    private static final CliParameter<String> REASON = CliParameter.choice(
+            "--reason WHY",
+            "reason",
+            "Only dead letters with this reason: rejected, expired, max_deliveries or max_length.",
+            "rejected",
+            "expired",
+            "max_deliveries",
+            "max_length");
+    private static final CliParameter<String> ERROR =
+            CliParameter.text("--error PART", "error", "Only dead letters whose last error contains PART.");
+    private static final CliParameter<Instant> SINCE = CliParameter.instant(
+            "--since MOMENT", "died_from_ms", "Only dead letters since a time such as 2026-01-31T12:00:00Z.");
+    private static final CliParameter<Instant> BEFORE =
+            CliParameter.instant("--before MOMENT", "died_before_ms", "Only dead letters before this time.");
+
+    /** The options that select dead letters. */
+    public static final List<CliParameter<?>> FILTER = List.of(REASON, ERROR, SINCE, BEFORE);
+
+    private static final CliParameter<Long> RATE =
+            CliParameter.number("--rate N", "rate_per_second", "Maximum number per second; default: no limit.");
+    private static final CliParameter<Long> LIMIT =
+            CliParameter.number("-n, --limit N", "limit", "Maximum number to redrive.");
+    private static final CliParameter<Boolean> NO_WAIT =
+            CliParameter.flag("--no-wait", "", "Start the redrive and do not wait for its end.");
+
+    /** An option of shared groups. */
+    public static final CliParameter<Boolean> RESUME =
+            CliParameter.flag("--resume", "resume", "Resume a halted redrive.");
+
+    public static boolean areFiltered(CliInvocation run) {
+        return FILTER.stream().anyMatch(run::has);
+    }
+
+    /**
+     * The command that redrives the dead letters in its arguments, or those that its options select.
+     *
+     * @param owner the arguments that name the queue or group
+     * @param named the argument that lists dead letters
+     * @param more further options
+     */
+    public CliCommand redrive(
+            String description, List<CliParameter<?>> owner, CliParameter<?> named, CliParameter<?>... more) {
+        return new CliCommand("redrive", description)
+                .with(owner)
+                .with(named)
+                .with(FILTER)
+                .with(RATE, LIMIT)
+                .with(more)
+                .with(NO_WAIT)
+                .runs(run -> run.has(named) ? redriveNamed(run) : redriveSelected(run));
+    }
+
+    private int redriveNamed(CliInvocation run) {
+        if (areFiltered(run) || run.has(RATE) || run.has(LIMIT) || run.has(RESUME)) {
+            throw run.misused("use either arguments or options to select dead letters");
+        }
+        return CliResultPrinter.batch("given another try").print(run, run.call(redriveCommand));
+    }
+
+    private int redriveSelected(CliInvocation run) {
+        long all =
+                run.call(statsCommand, run.argumentFields()).get("dead_letters").integer();
+        Value started = run.call(redriveCommand);
+        if (run.has(NO_WAIT)) {
+            return CliResultPrinter.result().print(run, started);
+        }
+        Value atOnce = started.get("redriven_at_once");
+        if (!started.get("active").flag() && !atOnce.isNull()) {
+            // The other fields may be about an earlier redrive.
+            Value done = new CliResultBuilder()
+                    .value("redriven", atOnce)
+                    .flag("halted", false)
+                    .make();
+            return CliResultPrinter.count("redriven", "given another try").print(run, done);
+        }
+        long total = areFiltered(run)
+                ? 0
+                : run.find(LIMIT).map(most -> Math.min(most, all)).orElse(all);
+        return follow(run, started, total);
+    }
+
+    /** Shows the progress until the redrive ends. Returns REJECTED if it halted. */
+    private int follow(CliInvocation run, Value started, long total) {
+        CliOutput output = run.output();
+        Value state = started;
+        try (ProgressBar progress = output.progress("redrive", total)) {
+            progress.advance(redriven(state));
+            while (state.get("active").flag() && !state.get("halted").flag()) {
+                PollDelay.of(POLL_INTERVAL);
+                state = run.call(stateCommand, run.argumentFields());
+                progress.advance(redriven(state) - progress.done());
+            }
+        }
+        output.done(state, redriven(state) + " given another try");
+        if (!state.get("halted").flag()) {
+            return ExitCodes.OK;
+        }
+        output.note("halted: " + state.get("died_again").integer() + " of them died again");
+        return ExitCodes.REJECTED;
+    }
+
+    private static long redriven(Value state) {
+        return state.get("redriven").integer();
+    }
+}

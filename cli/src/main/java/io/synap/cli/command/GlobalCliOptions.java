@@ -1,0 +1,143 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.ColorChoice;
+import io.synap.cli.output.OutputFormat;
+import io.synap.client.tls.TlsFiles;
+import io.synap.protocol.text.FilePaths;
+import io.synap.protocol.text.TextEncoding;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The options that every command to a server takes. Stateless. */
+final class GlobalCliOptions {
+    private static final String SERVER_DEFAULT = "127.0.0.1:15500";
+
+    private static final CliParameter<List<String>> SERVERS = CliParameter.texts(
+            "--server HOST:PORT",
+            "",
+            "Server; if repeated, the first that answers. Default: $SYNAP_SERVER, then " + SERVER_DEFAULT + ".");
+    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
+            "--cacert FILE",
+            "",
+            "Authorities that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
+    private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
+            "--cert FILE", "", "Client certificate, for servers that ask for one; default: $SYNAP_CERT.");
+    private static final CliParameter<Path> KEY = CliParameter.file(
+            "--cert-key FILE", "", "Private key of the client certificate; default: $SYNAP_CERT_KEY.");
+    private static final CliParameter<String> USER = CliParameter.text(
+            "--user NAME", "", "User; the password is in $SYNAP_PASSWORD, or asked for. Default: $SYNAP_USER.");
+    private static final CliParameter<Path> KEY_FILE =
+            CliParameter.file("--key-file FILE", "", "File with an API key or a token; default: $SYNAP_KEY.");
+    private static final CliParameter<OutputFormat> FORMAT = CliParameter.constant(
+                    "-o, --output FORMAT", OutputFormat.class, "Output format: table or json.")
+            .withDefault(OutputFormat.TABLE);
+    private static final CliParameter<Duration> DEADLINE =
+            CliParameter.time("--deadline TIME", "", "Maximum time of a call, such as 500ms or 1m; default: 10s.");
+    private static final CliParameter<ColorChoice> COLOR = CliParameter.constant(
+                    "--color WHEN", ColorChoice.class, "Use colors: auto, always or never.")
+            .withDefault(ColorChoice.AUTO);
+    private static final CliParameter<Boolean> QUIET = CliParameter.flag("-q, --quiet", "", "Print results only.");
+    static final CliParameter<Boolean> HELP = CliParameter.flag("-h, --help", "", "Show this help.");
+
+    static final List<CliParameter<?>> ALL =
+            List.of(SERVERS, USER, KEY_FILE, AUTHORITIES, CERTIFICATE, KEY, FORMAT, DEADLINE, COLOR, QUIET, HELP);
+
+    private GlobalCliOptions() {}
+
+    static List<String> servers(CliInvocation run) {
+        Optional<List<String>> servers = run.find(SERVERS);
+        String configured = run.context().environment().getOrDefault("SYNAP_SERVER", "");
+        return servers.orElseGet(() -> configured.isBlank()
+                ? List.of(SERVER_DEFAULT)
+                : Arrays.stream(configured.split(",", -1)).map(String::strip).toList());
+    }
+
+    static TlsFiles tls(CliInvocation run) {
+        Optional<Path> certificate = file(run, CERTIFICATE, "SYNAP_CERT");
+        Optional<Path> key = file(run, KEY, "SYNAP_CERT_KEY");
+        if (certificate.isPresent() != key.isPresent()) {
+            throw new IllegalArgumentException("'--cert' and '--cert-key' must be used together");
+        }
+        return new TlsFiles(
+                file(run, AUTHORITIES, "SYNAP_CACERT"),
+                certificate.flatMap(file -> key.map(own -> new TlsFiles.Identity(file, own))));
+    }
+
+    static CliCredentials login(CliInvocation run) {
+        Map<String, String> environment = run.context().environment();
+        Optional<Path> file = run.find(KEY_FILE);
+        if (file.isPresent()) {
+            return new CliCredentials("", key(file.get()));
+        }
+        CliCredentials configured = CliCredentials.of(environment);
+        String user = run.find(USER).orElse(configured.user());
+        if (user.isEmpty() || (configured.isPresent() && user.equals(configured.user()))) {
+            return configured;
+        }
+        String password = environment.getOrDefault(CliCredentials.PASSWORD, "");
+        return new CliCredentials(
+                user, password.isEmpty() ? run.context().connections().password(user, run.context()) : password);
+    }
+
+    private static String key(Path file) {
+        try {
+            return TextEncoding.readSecret(file).strip();
+        } catch (CharConversionException binary) {
+            throw new IllegalArgumentException("the key in " + file + " is not text", binary);
+        } catch (IOException failed) {
+            throw new IllegalArgumentException(
+                    "the key in " + file + " cannot be read: " + FilePaths.reason(failed), failed);
+        }
+    }
+
+    private static Optional<Path> file(CliInvocation run, CliParameter<Path> option, String variable) {
+        String configured = run.context().environment().getOrDefault(variable, "");
+        return run.find(option)
+                .or(() -> configured.isBlank() ? Optional.empty() : Optional.of(FilePaths.of(configured)));
+    }
+
+    static Optional<Duration> deadline(CliInvocation run) {
+        Optional<Duration> deadline = run.find(DEADLINE);
+        if (deadline.filter(Duration::isZero).isPresent()) {
+            throw new IllegalArgumentException("'--deadline' must be more than 0");
+        }
+        return deadline;
+    }
+
+    static CliOutput output(CliInvocation run) {
+        CliContext context = run.context();
+        TerminalInfo terminal = context.terminal();
+        ColorChoice color = run.get(COLOR);
+        return new CliOutput(
+                context.out(),
+                context.err(),
+                new CliOutput.Settings(
+                        run.get(FORMAT),
+                        style(color, terminal.out(), context.environment()),
+                        style(color, terminal.err(), context.environment()),
+                        terminal.out() ? terminal.columns().getAsInt() : 0,
+                        terminal.out(),
+                        terminal.err(),
+                        run.has(QUIET)));
+    }
+
+    static AnsiStyle style(ColorChoice color, boolean isTerminal, Map<String, String> environment) {
+        boolean isColored = switch (color) {
+            case ALWAYS -> true;
+            case NEVER -> false;
+            case AUTO ->
+                isTerminal
+                        && environment.getOrDefault("NO_COLOR", "").isEmpty()
+                        && !environment.getOrDefault("TERM", "").equals("dumb");
+        };
+        return isColored ? AnsiStyle.COLORED : AnsiStyle.PLAIN;
+    }
+}

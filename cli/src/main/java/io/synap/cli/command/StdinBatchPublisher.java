@@ -1,0 +1,107 @@
+package io.synap.cli.command;
+
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.ProgressBar;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Value;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Publishes the lines of standard input, several in one request and several requests at a time. Immutable.
+ *
+ * @param isJson whether a line is a JSON object with the fields of the API, or only the content
+ * @param size the number of lines in one request
+ */
+public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encoding) {
+    private static final CliParameter<Boolean> BATCH = CliParameter.flag(
+            "--batch", "", "Read standard input: one JSON object per line, with the fields of the API.");
+    private static final CliParameter<Boolean> LINES =
+            CliParameter.flag("--lines", "", "Read standard input: each line that is not blank is published as it is.");
+    private static final CliParameter<Long> SIZE = CliParameter.number(
+                    "--batch-size N", "", "Number of lines per call; default: 500.")
+            .withDefault(500L);
+
+    public static final List<CliParameter<?>> PARAMETERS = List.of(BATCH, LINES, SIZE, InputEncoding.NAME);
+
+    /** Whether standard input is to be published. */
+    public static boolean isUsed(CliInvocation run) {
+        return run.has(BATCH) || run.has(LINES);
+    }
+
+    /**
+     * Publishes standard input. The options of the command are the defaults of each line.
+     *
+     * @param list the field of the request that holds the lines
+     * @param content the field of a line that holds the content
+     * @param noun what is published, such as {@code messages}
+     */
+    public static int publish(CliInvocation run, String command, String list, String content, String noun) {
+        SynapClient client = run.client();
+        long published = new StdinBatchPublisher(!run.has(LINES), run.get(SIZE), InputEncoding.of(run))
+                .send(
+                        run.context().in(),
+                        run.output(),
+                        content,
+                        run::addOptionsTo,
+                        lines -> client.command(
+                                command,
+                                run.argumentFields().objects(list, lines).make()));
+        run.output().done(new CliResultBuilder().number("published", published).make(), published + " " + noun);
+        return ExitCodes.OK;
+    }
+
+    /**
+     * Sends all lines and shows the progress.
+     *
+     * @param defaults adds fields that a line does not have
+     * @param sender sends one request
+     * @return the number of acknowledged lines
+     */
+    long send(
+            InputStream in,
+            CliOutput output,
+            String content,
+            Consumer<CliRequestBuilder> defaults,
+            Function<List<CliRequestBuilder>, CompletionStage<Value>> sender) {
+        if (size < 1) {
+            throw new IllegalArgumentException("'--batch-size' must be at least 1");
+        }
+        InputLineReader input = new InputLineReader(in, encoding);
+        try (ProgressBar progress = output.progress("publish", 0)) {
+            CliInFlightLimiter pipeline = new CliInFlightLimiter(progress);
+            List<CliRequestBuilder> lines = new ArrayList<>();
+            Optional<byte[]> line = input.next();
+            while (line.isPresent()) {
+                lines.add(read(line.get(), input.number(), content));
+                defaults.accept(lines.getLast());
+                boolean isPausing = !input.isReady();
+                if (lines.size() == size || isPausing) {
+                    pipeline.add(sender.apply(lines), lines.size());
+                    lines = new ArrayList<>();
+                }
+                if (isPausing) {
+                    pipeline.finish();
+                }
+                line = input.next();
+            }
+            if (!lines.isEmpty()) {
+                pipeline.add(sender.apply(lines), lines.size());
+            }
+            pipeline.finish();
+            return progress.done();
+        }
+    }
+
+    private CliRequestBuilder read(byte[] line, long number, String content) {
+        return isJson
+                ? JsonToRequestConverter.members(line, "line " + number)
+                : new CliRequestBuilder().bytes(content, line);
+    }
+}

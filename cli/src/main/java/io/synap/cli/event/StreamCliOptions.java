@@ -1,0 +1,43 @@
+package io.synap.cli.event;
+
+import io.synap.cli.command.CliParameter;
+import java.util.List;
+
+/** The options that rooms and topics have in common. Stateless. */
+public final class StreamCliOptions {
+    /** Of an event that is published. */
+    public static final List<CliParameter<?>> EVENT = List.of(
+            CliParameter.text("-e, --event TYPE", "event", "Type of the event."),
+            CliParameter.text("--key KEY", "key", "Key of the event, for compaction and partitioning."),
+            CliParameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."),
+            CliParameter.text("--correlation-id ID", "correlation_id", "Correlation ID, which related events share."),
+            CliParameter.text("--causation-id ID", "causation_id", "ID of the event that caused this one."),
+            CliParameter.text("--user-id ID", "user_id", "ID of the user."),
+            CliParameter.text("--source NAME", "source", "Name of the source."),
+            CliParameter.fields(
+                    "--meta NAME=VALUE",
+                    "metadata",
+                    "Other metadata: request_id, version, aggregate_id or aggregate_type; can be repeated."));
+
+    /** Event retention options. */
+    public static final List<CliParameter<?>> RETENTION = List.of(
+            CliParameter.number("--keep-events N", "retention.count", "Maximum number of events; 0 for no limit."),
+            CliParameter.size(
+                    "--keep-bytes BYTES",
+                    "retention.bytes",
+                    "Maximum size of all events, such as 64MB; 0 for no limit."),
+            CliParameter.time(
+                    "--keep-for TIME", "retention.age_ms", "Maximum age of events, such as 7d; 0 for no limit."),
+            CliParameter.choice(
+                    "--compaction HOW",
+                    "compaction",
+                    "none, or key to keep only the newest event of each key.",
+                    "none",
+                    "key"));
+
+    /** Where a subscription starts. */
+    public static final CliParameter<String> START = CliParameter.text(
+            "--from WHERE", "from", "Start at: next, first, last, an offset, a stream ID, or a time; default: next.");
+
+    private StreamCliOptions() {}
+}

@@ -1,0 +1,145 @@
+package io.synap.cli.group;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+import static io.synap.cli.command.CliResultPrinter.result;
+import static io.synap.cli.command.CliResultPrinter.rows;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliPageFetcher;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.Map;
+
+/** The commands on exclusive consumer groups. Stateless. */
+public final class ConsumerGroupCliCommands {
+    private static final CliParameter<String> GROUP = CliParameter.text("GROUP", "group_id", "");
+    private static final CliParameter<String> MEMBER = CliParameter.text("MEMBER", "member_id", "");
+    private static final CliParameter<String> AS_MEMBER =
+            CliParameter.text("--member MEMBER", "member_id", "Member that owns the partitions.");
+    private static final CliParameter<Long> GENERATION =
+            CliParameter.number("--generation N", "generation", "Generation in which the member owns them.");
+    private static final CliParameter<Duration> SESSION_TIMEOUT = CliParameter.time(
+            "--session-timeout TIME", "session_timeout_ms", "Maximum time between heartbeats of a member.");
+    private static final CliParameter<Map<Integer, Long>> OFFSETS =
+            CliParameter.offsets("[PARTITION=OFFSET...]", "offsets", "");
+    private static final CliParameter<String> END = CliParameter.choice(
+            "--to END", "to", "Set all partitions to the earliest or latest offset.", "earliest", "latest");
+    private static final CliParameter<Long> PARTITION =
+            CliParameter.number("-p, --partition N", "partition_id", "Only this partition.");
+    private static final CliParameter<Long> RESET_PARTITION =
+            CliParameter.number("-p, --partition N", "partition_id", "With --to: only this partition.");
+
+    private static final TableColumns COMMITTED = new TableColumns()
+            .column("partition", "partition_id")
+            .column("committed", "offset")
+            .column("first", "first_offset")
+            .column("next", "next_offset")
+            .column("lag");
+    private static final TableColumns RESET =
+            new TableColumns().column("partition", "partition_id").column("offset");
+
+    private ConsumerGroupCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup group = new CliCommandGroup(
+                "group", "Manage exclusive groups, in which each partition has one reader that commits offsets.");
+        addGroups(group);
+        addMembers(group);
+        addOffsets(group);
+        return group;
+    }
+
+    private static void addGroups(CliCommandGroup group) {
+        group.command("create", "Create a group that reads a topic or a room.", GROUP)
+                .oneOf(
+                        CliParameter.text("--topic TOPIC", "topic", "Read this topic."),
+                        CliParameter.text("--room ROOM", "room", "Read this room, which counts as one partition."))
+                .with(CliParameter.number(
+                        "--partitions N", "partition_count", "Read only the first N partitions of the topic."))
+                .with(CliParameter.choice(
+                        "--strategy HOW",
+                        "strategy",
+                        "How partitions are assigned to members: round-robin, range or sticky; default: round-robin.",
+                        "round_robin",
+                        "range",
+                        "sticky"))
+                .with(SESSION_TIMEOUT)
+                .calls(
+                        "group.create",
+                        done(created -> "created for "
+                                + created.get("partition_count").integer() + " partitions, "
+                                + created.get("strategy").text()));
+        group.command("list", "List the names of all exclusive groups.")
+                .runs(run ->
+                        result().print(run, new Value.Sequence(CliPageFetcher.names(run, "group.list", "groups"))));
+        group.command("stats", "Show the members, partitions and lag of a group.", GROUP)
+                .calls("group.stats", result());
+        group.command("delete", "Delete a group with its committed offsets.", GROUP)
+                .calls("group.delete", done("deleted"));
+    }
+
+    private static void addMembers(CliCommandGroup group) {
+        group.command("join", "Join a group and print the assignment. Use heartbeat to stay a member.", GROUP)
+                .with(
+                        CliParameter.text(
+                                "[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
+                        SESSION_TIMEOUT)
+                .calls("group.join", result());
+        group.command("leave", "Leave a group. The other members take over the partitions.", GROUP, MEMBER)
+                .calls("group.leave", done("left"));
+        group.command(
+                        "heartbeat",
+                        "Send a heartbeat of a member. Exit code 1 if the generation of the group is not --generation.")
+                .with(GROUP, MEMBER)
+                .with(CliParameter.number("--generation N", "generation", "Generation that the member knows."))
+                .calls(
+                        "group.heartbeat",
+                        done(answer -> "generation " + answer.get("generation").integer())
+                                .okIf(answer -> answer.get("rebalanced").isNull()
+                                        || !answer.get("rebalanced").flag()));
+        group.command("assignment", "Show the partitions of a member in the current generation.", GROUP, MEMBER)
+                .calls("group.assignment", result());
+    }
+
+    private static void addOffsets(CliCommandGroup group) {
+        group.command(
+                        "commit",
+                        "Commit the offsets of the next events to read. Requires --member and --generation if the"
+                                + " group has members.")
+                .with(GROUP)
+                .with(CliParameter.offsets("PARTITION=OFFSET...", "offsets", ""), AS_MEMBER, GENERATION)
+                .runs(ConsumerGroupCliCommands::commit);
+        group.command("offsets", "Show the committed offset and the lag of each partition.", GROUP, PARTITION)
+                .runs(ConsumerGroupCliCommands::printOffsets);
+        group.command(
+                        "reset",
+                        "Set committed offsets by PARTITION=OFFSET or by --to, also while members read. Starts a new"
+                                + " generation.")
+                .with(GROUP)
+                .with(OFFSETS, END, RESET_PARTITION)
+                .runs(ConsumerGroupCliCommands::reset);
+    }
+
+    private static int commit(CliInvocation run) {
+        if (run.has(AS_MEMBER) != run.has(GENERATION)) {
+            throw run.misused("use --member and --generation together");
+        }
+        return done("committed").print(run, run.call("group.commit"));
+    }
+
+    private static int printOffsets(CliInvocation run) {
+        return run.has(PARTITION)
+                ? result().print(run, run.call("group.offset"))
+                : rows("offsets", COMMITTED).print(run, run.call("group.offsets"));
+    }
+
+    private static int reset(CliInvocation run) {
+        if (run.has(END) == run.has(OFFSETS) || (run.has(RESET_PARTITION) && !run.has(END))) {
+            throw run.misused("use either PARTITION=OFFSET or --to");
+        }
+        return rows("offsets", RESET).print(run, run.call("group.reset"));
+    }
+}

@@ -1,0 +1,98 @@
+package io.synap.cli.kv;
+
+import io.synap.cli.command.CliCommand;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliValueReader;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.ProgressBar;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Writes keys as lines of JSON. Stateless. */
+final class KeyJsonExporter {
+    private static final int PAGE_KEYS = 500;
+
+    private static final CliParameter<Path> FILE =
+            CliParameter.file("[FILE]", "", "File to write; default: standard output, also as -.");
+    private static final CliParameter<String> PATTERN = CliParameter.text(
+                    "--match PATTERN", "pattern", "Only keys that match a pattern such as user:*.")
+            .withDefault("*");
+
+    private KeyJsonExporter() {}
+
+    static CliCommand command() {
+        return new CliCommand(
+                        "export",
+                        "Write keys with their values and expiry as lines of JSON. The keys are read one after"
+                                + " another, not as a snapshot.")
+                .with(FILE, PATTERN)
+                .runs(KeyJsonExporter::run);
+    }
+
+    private static int run(CliInvocation run) throws IOException {
+        SynapClient client = run.client();
+        long total = run.has(PATTERN) ? 0 : run.call("kv.dbsize").get("size").integer();
+        try (OutputStream target = target(run);
+                ProgressBar progress = run.output().progress("export", total)) {
+            Optional<String> cursor = Optional.empty();
+            do {
+                CliRequestBuilder page = run.request().number("limit", PAGE_KEYS);
+                cursor.ifPresent(at -> page.text("cursor", at));
+                Value answer = run.call("kv.scan", page);
+                progress.advance(write(client, answer.get("keys").elements(), target));
+                cursor = answer.get("cursor").textIfAny();
+            } while (cursor.isPresent());
+            target.flush();
+        }
+        return ExitCodes.OK;
+    }
+
+    private static OutputStream target(CliInvocation run) throws IOException {
+        Optional<Path> file = run.find(FILE).filter(path -> !path.toString().equals(CliValueReader.STANDARD));
+        if (file.isPresent()) {
+            return new BufferedOutputStream(Files.newOutputStream(file.get()));
+        }
+        OutputStream out = run.context().out();
+        return new BufferedOutputStream(out) {
+            @Override
+            public void close() throws IOException {
+                flush();
+            }
+        };
+    }
+
+    /** Writes the keys of one page. Returns how many of them still existed. */
+    private static int write(SynapClient client, List<Value> keys, OutputStream target) throws IOException {
+        List<CompletionStage<Value>> values = new ArrayList<>();
+        List<CompletionStage<Value>> deadlines = new ArrayList<>();
+        for (Value key : keys) {
+            values.add(client.command("kv.get", Arguments.none().bytes("key", key.bytes())));
+            deadlines.add(client.command("kv.ttl", Arguments.none().bytes("key", key.bytes())));
+        }
+        int written = 0;
+        for (int i = 0; i < keys.size(); i++) {
+            Value value = CliInvocation.await(values.get(i));
+            Value deadline = CliInvocation.await(deadlines.get(i)).get("expire_at_ms");
+            if (!value.isNull()) {
+                String line = JsonValueFormatter.of(ExportedKey.line(keys.get(i), value, deadline)) + '\n';
+                target.write(line.getBytes(StandardCharsets.UTF_8));
+                written++;
+            }
+        }
+        return written;
+    }
+}

@@ -1,0 +1,177 @@
+package io.synap.cli.logs;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.output.TableColumns;
+import java.util.List;
+
+/** The commands on the alerts of a project: rules, channels and silences. Stateless. */
+final class AlertCliCommands {
+    private static final CliParameter<String> PROJECT = LogProjectCliCommands.PROJECT;
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliResultPrinter OK = CliResultPrinter.done("OK");
+    private static final CliResultPrinter COUNT =
+            CliResultPrinter.done(done -> Long.toString(done.get("count").integer()));
+
+    private static final CliParameter<String> KIND = CliParameter.choice(
+            "--type TYPE",
+            "type",
+            "pattern, rate, absence, anomaly, query, requests or performance.",
+            "pattern",
+            "rate",
+            "absence",
+            "anomaly",
+            "query",
+            "requests",
+            "performance");
+
+    private static final List<CliParameter<?>> RULE = List.of(
+            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
+            CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
+            CliParameter.pairs(
+                    "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
+            CliParameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
+            CliParameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
+            CliParameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
+            AnomalyCliCommands.SENSITIVITY,
+            CliParameter.text("--query LOGQL", "query", "Metric query."),
+            CliParameter.choice(
+                    "--operator WORD", "operator", "gt, gte, lt, lte, eq or ne.", "gt", "gte", "lt", "lte", "eq", "ne"),
+            CliParameter.text(
+                    "--metric WORD",
+                    "metric",
+                    "Of requests: error_rate, p50, p95, p99 or count. Of the performance: all, cpu, event_loop, memory,"
+                            + " data, disk, error_rate, regression or custom.NAME."),
+            CliParameter.number("--min-count COUNT", "min_count", "Least number of requests in the window."),
+            CliParameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
+            CliParameter.time("--interval TIME", "interval_ms", "Time between evaluations."),
+            CliParameter.time("--for TIME", "for_ms", "How long the condition must hold."),
+            CliParameter.time("--cooldown TIME", "cooldown_ms", "Least time between notifications of a group."),
+            CliParameter.choice(
+                    "--severity WORD", "severity", "info, warning or critical.", "info", "warning", "critical"),
+            CliParameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
+            CliParameter.texts("--channel ID", "channels", "Channel to notify; can be repeated."),
+            CliParameter.bool("--enabled BOOLEAN", "enabled", "Whether it is evaluated."));
+
+    private static final List<CliParameter<?>> CHANNEL = List.of(
+            CliParameter.text("--room ROOM", "room", "Room that gets the events."),
+            CliParameter.text("--url URL", "url", "Address of the webhook."),
+            CliParameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
+            CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
+            CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
+            CliParameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."));
+
+    private AlertCliCommands() {}
+
+    static CliCommandGroup group() {
+        CliCommandGroup alerts = new CliCommandGroup("alerts", "Be notified of what happens in the logs.")
+                .add(rules())
+                .add(channels())
+                .add(silences());
+        alerts.command("list", "List the alerts that are pending or firing.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists(
+                        "logs.list_alerts",
+                        new TableColumns("rule", "status")
+                                .instant("started", "started_ms")
+                                .column("labels")
+                                .column("summary"));
+        alerts.command(
+                        "history",
+                        "List when alerts have fired and were resolved.",
+                        PROJECT,
+                        LogProjectCliCommands.SEARCH)
+                .lists(
+                        "logs.alert_history",
+                        new TableColumns()
+                                .instant("time", "time_ms")
+                                .column("rule")
+                                .column("status")
+                                .column("suppressed")
+                                .column("labels")
+                                .column("summary"));
+        return alerts;
+    }
+
+    private static CliCommandGroup rules() {
+        CliCommandGroup rules = new CliCommandGroup("rules", "Manage the conditions that are watched.");
+        rules.command("list", "List the rules of a project.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists("logs.list_alert_rules", new TableColumns("id", "type", "state", "firing", "last_error"));
+        rules.command("create", "Create a rule.", PROJECT, ID, KIND.required())
+                .with(RULE)
+                .calls("logs.create_alert_rule", OK);
+        rules.command("show", "Show a rule with its state.", PROJECT, ID)
+                .calls("logs.get_alert_rule", CliResultPrinter.result());
+        rules.command("change", "Change, enable or disable a rule.", PROJECT, ID)
+                .with(RULE)
+                .calls("logs.update_alert_rule", OK);
+        rules.command("delete", "Delete a rule, and resolve its alerts.", PROJECT, ID)
+                .calls("logs.delete_alert_rule", OK);
+        rules.command("try", "Show what a rule would send, without storing or sending anything.", PROJECT, KIND)
+                .with(CliParameter.text("--rule ID", "id", "Start from this stored rule."))
+                .with(RULE)
+                .calls("logs.try_alert_rule", CliResultPrinter.result());
+        return rules;
+    }
+
+    private static CliCommandGroup channels() {
+        CliCommandGroup channels = new CliCommandGroup("channels", "Manage where notifications go.");
+        channels.command("list", "List the channels of a project.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists("logs.list_channels", new TableColumns("id", "type", "waiting", "dead_letters", "last_error"));
+        channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
+                .with(CliParameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
+                        .required())
+                .with(CHANNEL)
+                .calls(
+                        "logs.create_channel",
+                        CliResultPrinter.done(
+                                made -> made.get("secret").textIfAny().orElse("OK")));
+        channels.command("show", "Show a channel with the state of its queue.", PROJECT, ID)
+                .calls("logs.get_channel", CliResultPrinter.result());
+        channels.command("change", "Change a channel.", PROJECT, ID)
+                .with(CHANNEL)
+                .calls("logs.update_channel", OK);
+        channels.command("delete", "Delete a channel with its queue.", PROJECT, ID)
+                .calls("logs.delete_channel", OK);
+        channels.command("test", "Send a notification to a channel.", PROJECT, ID)
+                .calls("logs.test_channel", CliResultPrinter.result());
+        channels.command("dead", "List what a channel has not delivered.", PROJECT, ID)
+                .lists(
+                        "logs.list_dead_notifications",
+                        new TableColumns("message_id")
+                                .instant("died", "died_ms")
+                                .column("reason")
+                                .column("error"));
+        channels.command("redrive", "Send the dead letters of a channel again.", PROJECT, ID)
+                .with(CliParameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
+                .calls("logs.redrive_notifications", COUNT);
+        channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
+                .calls("logs.purge_dead_notifications", COUNT);
+        return channels;
+    }
+
+    private static CliCommandGroup silences() {
+        CliCommandGroup silences = new CliCommandGroup("silences", "Hold back notifications for a time.");
+        silences.command("list", "List the silences of a project.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists(
+                        "logs.list_silences",
+                        new TableColumns("id", "state")
+                                .instant("ends", "ends_ms")
+                                .column("matchers")
+                                .column("comment"));
+        silences.command("create", "Create a silence, and print its id.", PROJECT)
+                .with(
+                        CliParameter.pairs(
+                                "--match LABEL=VALUE", "matchers", "Only alerts with this label, such as rule=errors."),
+                        CliParameter.time("--for TIME", "duration_ms", "How long it lasts.")
+                                .required(),
+                        CliParameter.instant("--from TIME", "starts_ms", "When it starts."),
+                        CliParameter.text("--comment TEXT", "comment", "Why it exists."))
+                .calls(
+                        "logs.create_silence",
+                        CliResultPrinter.done(made -> made.get("id").text()));
+        silences.command("delete", "Delete a silence.", PROJECT, ID).calls("logs.delete_silence", OK);
+        return silences;
+    }
+}

@@ -1,0 +1,128 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** The commands that find anomalies and correlations, and that put logs on one timeline. Stateless. */
+final class AnomalyCliCommands {
+    static final CliParameter<String> SENSITIVITY = CliParameter.choice(
+            "--sensitivity LEVEL", "sensitivity", "low, medium or high; high finds more.", "low", "medium", "high");
+    private static final CliParameter<List<String>> PROJECTS =
+            CliParameter.texts("--with PROJECT", "projects", "A further project; can be repeated.");
+    private static final CliParameter<Boolean> ERRORS = CliParameter.flag("--errors", "", "Only pairs with errors.");
+    private static final List<CliParameter<?>> LIMITS = List.of(
+            CliParameter.number("--limit N", "limit", "Show at most so many; default: 100."),
+            CliParameter.time(
+                    "--time-limit TIME", "timeout_ms", "Answer after this time with what was read; default: 10s."));
+
+    /** The server can wait for its turn, and then calculate for a minute. */
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+
+    private AnomalyCliCommands() {}
+
+    static void addTo(CliCommandGroup logs) {
+        TableColumns findings = new TableColumns()
+                .instant("from", "from_ms")
+                .column("kind")
+                .column("score")
+                .column("level")
+                .column("pattern", "template")
+                .column("explanation");
+        logs.command("anomalies", "Find what is unusual in a project.", PROJECT, SENSITIVITY)
+                .with(
+                        CliParameter.choices(
+                                "--kind KIND",
+                                "kinds",
+                                "Only this kind; can be repeated.",
+                                "new_pattern",
+                                "frequency",
+                                "mix",
+                                "session",
+                                "value",
+                                "silence"),
+                        CliParameter.time("--window TIME", "window_ms", "Compare counts in windows of this length."),
+                        CliParameter.time(
+                                "--history TIME", "history_ms", "The baseline before the range; default: 28d."),
+                        CliParameter.text(
+                                "--session NAME", "session", "The attribute that names a session; default: trace_id."))
+                .with(LogReadCliCommands.filters())
+                .with(LIMITS)
+                .runs(run -> print(run, "logs.find_anomalies", List.of(Map.entry("findings", findings))));
+        TableColumns pairs = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
+                .column("first", "first", AnomalyCliCommands::party)
+                .column("second", "second", AnomalyCliCommands::party);
+        logs.command(
+                        "correlations",
+                        "Find the patterns that follow each other.",
+                        PROJECT,
+                        PROJECTS,
+                        ERRORS,
+                        SENSITIVITY)
+                .with(
+                        CliParameter.choice(
+                                "--by WHAT", "by", "pattern, source or project.", "pattern", "source", "project"),
+                        CliParameter.flag("--across", "across", "Only pairs from different sources or projects."),
+                        CliParameter.time("--lag TIME", "lag_ms", "The longest time between the two; default: 1m."),
+                        CliParameter.number("--support N", "support_min", "The fewest cases of a pair; default: 3."))
+                .with(LogReadCliCommands.filters())
+                .with(LIMITS)
+                .runs(run -> print(
+                        run,
+                        run.has(ERRORS) ? "logs.find_error_correlations" : "logs.find_correlations",
+                        List.of(Map.entry("correlations", pairs))));
+        addTimeline(logs);
+    }
+
+    private static void addTimeline(CliCommandGroup logs) {
+        TableColumns sources = new TableColumns("source", "name", "records")
+                .column("skew_ms", "skew", skew -> skew.get("offset_ms"))
+                .column("uncertainty_ms", "skew", skew -> skew.get("uncertainty_ms"))
+                .column("method", "skew", skew -> skew.get("method"));
+        TableColumns entries = new TableColumns()
+                .instant("time", "time_ms")
+                .column("source")
+                .column("level")
+                .column("count")
+                .column("message");
+        logs.command(
+                        "timeline",
+                        "Put the files and sources on one timeline, and compare their clocks.",
+                        PROJECT,
+                        PROJECTS)
+                .with(
+                        CliParameter.flag("--apply-skew", "apply_skew", "Correct the times by the estimated skews."),
+                        CliParameter.text("--reference ID", "reference", "The source or file whose clock is right."),
+                        CliParameter.time(
+                                "--skew-max TIME",
+                                "skew_max_ms",
+                                "The largest skew that is sought without ids; default: 10m."),
+                        CliParameter.text(
+                                "--id-attribute NAME", "id_attribute", "The attribute with the id of a request."))
+                .with(LogReadCliCommands.filters())
+                .with(LIMITS)
+                .runs(run -> print(
+                        run, "logs.multi_log", List.of(Map.entry("sources", sources), Map.entry("entries", entries))));
+    }
+
+    private static Value party(Value party) {
+        return party.get("template") instanceof Value.Text template
+                ? template
+                : party.get("source") instanceof Value.Text source ? source : party.get("project");
+    }
+
+    private static int print(CliInvocation run, String command, List<Map.Entry<String, TableColumns>> tables) {
+        Value result = run.callWithin(DEADLINE, command, LogReadCliCommands.request(run, Instant.now()));
+        int code = LogProjectCliCommands.print(run, result, tables);
+        result.get("limits_reached").elements().forEach(each -> run.output().note(each.text()));
+        return code;
+    }
+}

@@ -1,0 +1,211 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ConfirmationPrompt;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The commands on the knowledge base. Stateless. */
+final class KnowledgeBaseCliCommands {
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<String> TAG = CliParameter.text("--tag TAG", "tag", "Only those with this tag.");
+    private static final CliParameter<Long> VERSION =
+            CliParameter.number("--at-version N", "version", "A former version.");
+    private static final CliParameter<Long> EXPECTED =
+            CliParameter.number("--if-version N", "expected_version", "Refuse it if the entry has another version.");
+    private static final CliParameter<String> ENTRIES =
+            CliParameter.content("ENTRIES", "", "What export has printed; @FILE, or - for standard input.");
+    private static final List<CliParameter<?>> CONTENT = List.of(
+            CliParameter.texts("--pattern ID", "pattern_ids", "A pattern that it is about; can be repeated."),
+            CliParameter.text("--template TEXT", "template", "The message, with <*> for its variables."),
+            CliParameter.content("--example TEXT", "example", "A message that it is about."),
+            CliParameter.content("--cause TEXT", "cause", "Why it happens; also @FILE."),
+            CliParameter.content("--solution TEXT", "solution", "What to do; also @FILE."),
+            CliParameter.texts("--tag TAG", "tags", "Can be repeated."),
+            CliParameter.texts("--link URL", "links", "An http or https address; can be repeated."),
+            CliParameter.choice(
+                    "--visibility WHO", "visibility", "private, or public for all projects.", "private", "public"));
+
+    /** Of one request of an import. */
+    private static final int BATCH_ENTRIES = 1000;
+
+    private static final int BATCH_CHARS = 1 << 20;
+
+    private KnowledgeBaseCliCommands() {}
+
+    static CliCommandGroup group() {
+        CliCommandGroup knowledge = new CliCommandGroup("knowledge", "Keep the causes and solutions of errors.");
+        knowledge
+                .command("suggest", "Find the entries that fit a pattern or a message.", PROJECT)
+                .with(
+                        CliParameter.text("--pattern ID", "pattern_id", "The id of a pattern."),
+                        CliParameter.content("--text TEXT", "text", "A message or a question; also @FILE, or -."),
+                        CliParameter.number("-n, --limit N", "limit", "At most so many; default: 5."))
+                .calls("logs.knowledge.suggest", KnowledgeBaseCliCommands::printSuggestions);
+        knowledge
+                .command(
+                        "list",
+                        "List the entries of a project.",
+                        PROJECT,
+                        LogProjectCliCommands.SEARCH,
+                        TAG,
+                        LogProjectCliCommands.DELETED)
+                .lists("logs.knowledge.list", new TableColumns("id", "version", "visibility", "tags", "title"));
+        knowledge
+                .command("public", "List the public entries of all projects.", LogProjectCliCommands.SEARCH, TAG)
+                .lists("logs.knowledge.list_public", new TableColumns("id", "tags", "title"));
+        knowledge
+                .command("show", "Show an entry.", PROJECT, ID, VERSION)
+                .calls("logs.knowledge.get", CliResultPrinter.result());
+        knowledge
+                .command("versions", "List the versions of an entry.", PROJECT, ID)
+                .lists(
+                        "logs.knowledge.versions",
+                        new TableColumns("version")
+                                .instant("updated", "updated_ms")
+                                .column("by", "updated_by")
+                                .column("title"));
+        knowledge.command("export", "Print the entries as JSON.", PROJECT).runs(KnowledgeBaseCliCommands::export);
+        addChanges(knowledge);
+        return knowledge;
+    }
+
+    private static void addChanges(CliCommandGroup knowledge) {
+        CliResultPrinter version = CliResultPrinter.done(entry ->
+                entry.get("id").text() + ", version " + entry.get("version").integer());
+        knowledge
+                .command("add", "Add an entry.", PROJECT, CliParameter.text("TITLE", "title", ""))
+                .with(CliParameter.text("--id ID", "id", "Default: a random one."))
+                .with(CONTENT)
+                .calls("logs.knowledge.create", version);
+        knowledge
+                .command(
+                        "change",
+                        "Change an entry.",
+                        PROJECT,
+                        ID,
+                        CliParameter.text("--title TEXT", "title", "One line."))
+                .with(CONTENT)
+                .with(EXPECTED)
+                .calls("logs.knowledge.update", version);
+        knowledge
+                .command(
+                        "delete",
+                        "Hide an entry, or remove it.",
+                        PROJECT,
+                        ID,
+                        LogProjectCliCommands.HARD,
+                        EXPECTED,
+                        ConfirmationPrompt.YES)
+                .runs(run ->
+                        LogProjectCliCommands.delete(run, "logs.knowledge.delete", "the entry with all its versions"));
+        knowledge
+                .command("restore", "Restore a deleted entry, or a former version.", PROJECT, ID, VERSION, EXPECTED)
+                .calls("logs.knowledge.restore", version);
+        knowledge
+                .command("vote", "Say whether an entry has helped.", PROJECT, ID)
+                .with(CliParameter.bool("HELPFUL", "helpful", "true or false."))
+                .calls("logs.knowledge.vote", CliResultPrinter.done("OK"));
+        knowledge
+                .command("undo-vote", "Remove your vote.", PROJECT, ID)
+                .calls("logs.knowledge.undo_vote", CliResultPrinter.done("OK"));
+        knowledge
+                .command("import", "Add or replace entries by their ids.", PROJECT, ENTRIES)
+                .runs(KnowledgeBaseCliCommands::load);
+    }
+
+    private static int printSuggestions(CliInvocation run, Value result) {
+        if (run.output().isJson()) {
+            return CliResultPrinter.result().print(run, result);
+        }
+        List<Value> rows = new ArrayList<>();
+        for (Value each : result.get("suggestions").elements()) {
+            Map<String, Value> row = new LinkedHashMap<>(each.members());
+            String kinds = each.get("reasons").elements().stream()
+                    .map(reason -> reason.get("kind").text())
+                    .collect(Collectors.joining(","));
+            row.put("reasons", new Value.Text(kinds));
+            rows.add(new Value.Structure(row));
+        }
+        new TableColumns("id", "score", "reasons", "title").print(run.output(), rows);
+        return ExitCodes.OK;
+    }
+
+    /** Joins the pages, with a line for each field, so that Git shows small differences. */
+    private static int export(CliInvocation run) {
+        ObjectNode file = new ObjectMapper().createObjectNode();
+        ArrayNode entries = file.putArray("entries");
+        for (Optional<String> after = Optional.of(""); after.isPresent(); ) {
+            Value page = run.call("logs.knowledge.export", run.request().text("after", after.get()));
+            for (Value entry : page.get("entries").elements()) {
+                ObjectNode json = entries.addObject();
+                entry.members().forEach((name, value) -> {
+                    if (value instanceof Value.Sequence(List<Value> texts)) {
+                        texts.stream().map(Value::text).forEach(json.putArray(name)::add);
+                    } else {
+                        json.put(name, value.text());
+                    }
+                });
+            }
+            after = page.get("next").textIfAny();
+        }
+        return CliResultPrinter.raw(run, (file.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static int load(CliInvocation run) throws IOException {
+        JsonNode entries;
+        try {
+            // Else two joined files, or a name that a merge has doubled, would lose entries unnoticed.
+            entries = new ObjectMapper()
+                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
+                    .readTree(run.content(run.get(ENTRIES)))
+                    .path("entries");
+        } catch (JsonProcessingException malformed) {
+            throw run.misused("ENTRIES must be one JSON document in UTF-8, without repeated names; see line "
+                    + malformed.getLocation().getLineNr());
+        }
+        if (!entries.isArray()) {
+            throw run.misused("ENTRIES must be an object with the array \"entries\"");
+        }
+        Map<String, Value> sums = new LinkedHashMap<>();
+        int next = 0;
+        do {
+            if (next > 0) {
+                run.output().note(next + " entries are imported");
+            }
+            List<String> batch = new ArrayList<>();
+            for (int chars = 0; next < entries.size() && batch.size() < BATCH_ENTRIES && chars < BATCH_CHARS; next++) {
+                batch.add(entries.get(next).toString());
+                chars += batch.getLast().length();
+            }
+            CliRequestBuilder request = run.request().json("entries", "[" + String.join(",", batch) + "]");
+            run.call("logs.knowledge.import", request)
+                    .members()
+                    .forEach((name, count) ->
+                            sums.merge(name, count, (a, b) -> new Value.Whole(a.integer() + b.integer())));
+        } while (next < entries.size());
+        return CliResultPrinter.result().print(run, new Value.Structure(sums));
+    }
+}

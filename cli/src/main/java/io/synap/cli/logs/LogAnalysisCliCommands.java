@@ -1,0 +1,140 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.CliSubscriptionPrinter;
+import io.synap.cli.command.CliSubscriptionReader;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliEventLineBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The commands on analyses and bottlenecks. Stateless. */
+final class LogAnalysisCliCommands {
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<Boolean> HARD = CliParameter.flag("--hard", "hard", "Remove it with its result.");
+    private static final List<CliParameter<?>> FILTERS = List.of(
+            CliParameter.text("--from TIME", "from", "Only records from this time on, such as 2026-01-31T12:00:00Z."),
+            CliParameter.text("--to TIME", "to", "Only records before this time."),
+            CliParameter.text("--source ID", "source", "Only records of this source."),
+            LogReadCliCommands.level("level__gte"),
+            LogProjectCliCommands.SEARCH);
+
+    private static final Map.Entry<String, TableColumns> BOTTLENECKS = Map.entry(
+            "bottlenecks",
+            new TableColumns("count", "total_ms", "p50_ms", "p95_ms", "p99_ms")
+                    .column("trend", "trend", trend -> trend.get("direction"))
+                    .column("name")
+                    .column("template"));
+
+    private LogAnalysisCliCommands() {}
+
+    static void addTo(CliCommandGroup logs) {
+        logs.command("bottlenecks", "Show the durations in records, the greatest total first.", PROJECT)
+                .with(FILTERS)
+                .calls(
+                        "logs.bottlenecks",
+                        (run, found) -> LogProjectCliCommands.print(run, found, List.of(BOTTLENECKS)));
+        CliCommandGroup analyses =
+                new CliCommandGroup("analyses", "Analyse a file, a range or a room, and keep the result.");
+        analyses.command("start", "Start an analysis.", PROJECT)
+                .with(
+                        CliParameter.text("--file ID", "file", "Analyse this uploaded file."),
+                        CliParameter.text("--room ROOM", "room", "Analyse the events of this room."),
+                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.flag("--wait", "wait", "Wait up to 20 seconds for its end."),
+                        CliParameter.flag("--refresh", "refresh", "Also if the same result is stored."))
+                .with(FILTERS)
+                .calls(
+                        "logs.start_analysis",
+                        CliResultPrinter.done(started -> started.get("status").text() + ", id "
+                                + started.get("id").text()));
+        analyses.command(
+                        "list",
+                        "List the analyses, the newest first.",
+                        PROJECT,
+                        LogProjectCliCommands.SEARCH,
+                        LogProjectCliCommands.DELETED)
+                .lists(
+                        "logs.list_analyses",
+                        new TableColumns("id", "name", "kind", "status", "records", "errors")
+                                .instant("created", "created_ms"));
+        analyses.command("show", "Show an analysis with its result.", PROJECT, ID)
+                .calls("logs.get_analysis", LogAnalysisCliCommands::print);
+        analyses.command("metrics", "Show the counts, the times and the quality of an analysis.", ID)
+                .calls("logs.analysis_metrics", CliResultPrinter.result());
+        analyses.command("compare", "Show what has changed since an earlier analysis.", PROJECT, ID)
+                .with(CliParameter.text("--earlier ID", "earlier", "Default: the one before it."))
+                .calls("logs.compare_analyses", LogAnalysisCliCommands::printComparison);
+        analyses.command(
+                        "watch",
+                        "Print the progress of an analysis until it ends.",
+                        CliParameter.text("ID", "analysis_id", ""))
+                .runs(LogAnalysisCliCommands::watch);
+        analyses.command("delete", "Cancel an analysis, or hide one that has ended.", PROJECT, ID, HARD)
+                .calls(
+                        "logs.delete_analysis",
+                        CliResultPrinter.done(done -> done.get("deleted").flag() ? "OK" : "cancelled"));
+        logs.add(analyses);
+    }
+
+    private static int watch(CliInvocation run) {
+        CliOutput output = run.output();
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        int code = CliSubscriptionReader.run(
+                run.client().events("logs.subscribe_analyses", run.request().make()), 1, Optional.empty(), event -> {
+                    if (event.get("status").isNull()) {
+                        return false;
+                    }
+                    hasFailed.set(event.type().equals("error"));
+                    String detail = hasFailed.get()
+                            ? event.get("error").text()
+                            : event.get("progress").integer() + " %";
+                    output.described(
+                            CliSubscriptionPrinter.valueOf(event),
+                            new CliEventLineBuilder(output.style())
+                                    .kind(event.get("status").text())
+                                    .word(detail)
+                                    .toString());
+                    output.flush();
+                    return !event.type().equals("progress");
+                });
+        return hasFailed.get() ? ExitCodes.NEGATIVE : code;
+    }
+
+    private static int print(CliInvocation run, Value analysis) {
+        Value result = analysis.get("result");
+        if (result.isNull() || run.output().isJson()) {
+            return CliResultPrinter.result().print(run, analysis);
+        }
+        Map<String, Value> fields = new LinkedHashMap<>(analysis.members());
+        fields.putAll(result.members());
+        fields.remove("result");
+        fields.values().removeIf(Value::isNull);
+        TableColumns patterns = new TableColumns("count", "level", "category", "severity", "template");
+        return LogProjectCliCommands.print(
+                run, new Value.Structure(fields), List.of(Map.entry("patterns", patterns), BOTTLENECKS));
+    }
+
+    private static int printComparison(CliInvocation run, Value comparison) {
+        List<Map.Entry<String, TableColumns>> tables = new ArrayList<>();
+        for (String change : List.of("appeared", "vanished", "changed")) {
+            tables.add(Map.entry(change, new TableColumns("before", "after").column(change, "template")));
+        }
+        tables.add(Map.entry(
+                "durations",
+                new TableColumns("factor").column("duration", "name").column("template")));
+        return LogProjectCliCommands.print(run, comparison, tables);
+    }
+}

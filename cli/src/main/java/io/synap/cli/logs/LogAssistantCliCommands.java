@@ -1,0 +1,139 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
+import io.synap.cli.command.InputLineReader;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.PlainTextFormatter;
+import io.synap.client.wire.Value;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The commands that explain logs and chat about them. Stateless. */
+final class LogAssistantCliCommands {
+
+    /** Several providers can each use up their time. */
+    static final Duration DEADLINE = Duration.ofMinutes(5);
+
+    /** Of a conversation; older ones are forgotten. */
+    private static final int MESSAGES_MAX = 20;
+
+    private static final int MESSAGE_CHARS_MAX = 8000;
+
+    private static final CliParameter<String> PATTERN =
+            CliParameter.text("--pattern ID", "pattern_id", "Explain this pattern.");
+    private static final CliParameter<String> TEXT =
+            CliParameter.text("--text TEXT", "", "Explain this entry; - reads standard input.");
+    private static final CliParameter<String> QUESTION =
+            CliParameter.text("[QUESTION]", "", "Without it, each line of standard input is a question.");
+    private static final CliParameter<Boolean> PREVIEW =
+            CliParameter.flag("--preview", "preview", "Print what a model would get, and send nothing.");
+    private static final List<CliParameter<?>> OPTIONS = List.of(
+            CliParameter.text("--analysis ID", "analysis", "The analysis; default: the latest."),
+            CliParameter.choice(
+                    "--ai MODE", "ai", "auto, required (fail without a model) or off.", "auto", "required", "off"),
+            CliParameter.number("--budget TOKENS", "budget", "The most tokens of the prompt; default: 4000."),
+            CliParameter.number(
+                    "--answer-tokens TOKENS", "answer_tokens", "The most tokens of the answer; default: 2048."),
+            CliParameter.flag("--fresh", "fresh", "Ask the model although an answer is cached."),
+            PREVIEW);
+
+    private LogAssistantCliCommands() {}
+
+    static void addTo(CliCommandGroup logs) {
+        logs.command("explain", "Explain an analysis, a pattern or an entry.", PROJECT, PATTERN, TEXT)
+                .with(OPTIONS)
+                .runs(run -> {
+                    CliRequestBuilder request = new CliRequestBuilder();
+                    run.find(TEXT)
+                            .ifPresent(text -> request.text(
+                                    "text",
+                                    text.equals("-") ? new String(run.content(text), StandardCharsets.UTF_8) : text));
+                    var _ = ask(run, "logs.explain", request);
+                    return ExitCodes.OK;
+                });
+        logs.command("chat", "Ask questions about an analysis.", PROJECT, QUESTION)
+                .with(OPTIONS)
+                .runs(LogAssistantCliCommands::chat);
+    }
+
+    private static int chat(CliInvocation run) {
+        if (run.has(QUESTION)) {
+            var _ = ask(run, "logs.chat", new CliRequestBuilder().text("message", run.get(QUESTION)));
+            return ExitCodes.OK;
+        }
+        if (run.context().terminal().in()) {
+            run.output().note("Type a question on each line; Ctrl-D ends.");
+        }
+        InputLineReader input = new InputLineReader(run.context().in(), InputEncoding.of(run));
+        List<Value> messages = new ArrayList<>();
+        for (Optional<byte[]> line = input.next(); line.isPresent(); line = input.next()) {
+            String question = new String(line.get(), StandardCharsets.UTF_8);
+            String answer = ask(
+                    run,
+                    "logs.chat",
+                    new CliRequestBuilder()
+                            .text("message", question)
+                            .json("messages", JsonValueFormatter.of(new Value.Sequence(messages))));
+            messages.addAll(List.of(message("user", question), message("assistant", answer)));
+            messages.subList(0, Math.max(0, messages.size() - MESSAGES_MAX)).clear();
+        }
+        return ExitCodes.OK;
+    }
+
+    /** A long one ends at a line, because half a secret would not be redacted. */
+    private static Value message(String role, String text) {
+        String kept = text.length() <= MESSAGE_CHARS_MAX
+                ? text
+                : text.substring(0, text.lastIndexOf('\n', MESSAGE_CHARS_MAX) + 1);
+        return new Value.Structure(Map.of("role", new Value.Text(role), "content", new Value.Text(kept)));
+    }
+
+    /** Prints the answer while it arrives, and returns it. */
+    private static String ask(CliInvocation run, String command, CliRequestBuilder request) {
+        CliOutput output = run.output();
+        run.addOptionsTo(request);
+        String path =
+                "/api/v1/projects/" + LogIngestCliCommands.encoded(run.get(PROJECT)) + command.replace("logs.", "/");
+        if (run.has(PREVIEW)) {
+            Value result = run.call(command, request.and(run.argumentFields()));
+            Value prompt = result.get("prompt");
+            output.value(
+                    result,
+                    prompt.get("system").text() + "\n\n" + prompt.get("message").text());
+            return "";
+        }
+        Value done = CliHttpClient.events(
+                run, path, request.flag("stream", true), run.deadlineOr(DEADLINE), (type, data) -> {
+                    if (!output.isJson()) {
+                        String text = type.equals("reset")
+                                ? "\n[The model's answer has broken off.]\n\n"
+                                : data.get("text").textIfAny().orElse("");
+                        output.raw(PlainTextFormatter.escaped(text, true).getBytes(StandardCharsets.UTF_8));
+                        output.flush();
+                    }
+                });
+        output.value(done, "");
+        if (!output.isJson() && done.get("answered_by").text().equals("model")) {
+            output.note(PlainTextFormatter.escaped(
+                            "Answered by " + done.get("provider").text() + ", "
+                                    + done.get("model").text(),
+                            false)
+                    + (done.get("cached").flag() ? ", from the cache" : "")
+                    + (done.get("truncated").flag() ? ". The answer is cut; raise --answer-tokens." : "."));
+        }
+        return done.get("answer").text();
+    }
+}

@@ -1,0 +1,181 @@
+package io.synap.cli.logs;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliValueReader;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.InputEncoding;
+import io.synap.cli.command.InputLineReader;
+import io.synap.cli.command.PollDelay;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.ProgressBar;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URLEncoder;
+import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The commands that ingest lines into a project. Stateless. */
+final class LogIngestCliCommands {
+    private static final CliParameter<Path> FILE =
+            CliParameter.file("FILE", "", "The log, also with gzip; - for standard input.");
+    private static final CliParameter<String> NAME =
+            CliParameter.text("--name TEXT", "", "Name of the file in the project.");
+    private static final CliParameter<Boolean> NO_WAIT =
+            CliParameter.flag("--no-wait", "", "End when the lines are stored, before they are mined.");
+
+    private static final Duration UPLOAD_TIME = Duration.ofMinutes(30);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+    private static final int BATCH_LINES_MAX = 5000;
+    private static final int BATCH_CHARS_MAX = 256 << 10;
+
+    /** More than the server keeps of a line, so that it counts the line as cut. */
+    private static final int LINE_CHARS_MAX = 128 << 10;
+
+    private LogIngestCliCommands() {}
+
+    static void addTo(CliCommandGroup logs) {
+        logs.command(
+                        "upload",
+                        "Upload a log file, and wait until it is mined.",
+                        LogProjectCliCommands.PROJECT,
+                        FILE,
+                        NAME,
+                        NO_WAIT)
+                .runs(LogIngestCliCommands::upload);
+        logs.command("send", "Send the lines of standard input as they come.", LogProjectCliCommands.PROJECT)
+                .with(
+                        CliParameter.text("--source ID", "source", "Source under which they count.")
+                                .withDefault("stdin"),
+                        InputEncoding.NAME)
+                .runs(LogIngestCliCommands::send);
+    }
+
+    private static int upload(CliInvocation run) throws IOException {
+        Path file = run.get(FILE);
+        boolean isStandard = file.toString().equals(CliValueReader.STANDARD);
+        long size = !isStandard && Files.isRegularFile(file) ? Files.size(file) : 0;
+        String name = run.find(NAME).orElse(isStandard ? "stdin" : String.valueOf(file.getFileName()));
+        String path = "/api/v1/projects/" + encoded(run.get(LogProjectCliCommands.PROJECT)) + "/files?wait="
+                + !run.has(NO_WAIT) + "&name=" + encoded(name);
+        Value stored;
+        try (InputStream in = CliValueReader.open(file, run.context().in());
+                ProgressBar progress = run.output().progress("upload", size)) {
+            BodyPublisher body =
+                    BodyPublishers.ofInputStream(() -> counted(in, size == 0 ? Long.MAX_VALUE : size, progress));
+            // With the length, the server refuses a file that is too large before it is sent.
+            stored = CliHttpClient.upload(
+                    run,
+                    path,
+                    size == 0 ? body : BodyPublishers.fromPublisher(body, size),
+                    run.deadlineOr(UPLOAD_TIME));
+        }
+        run.output()
+                .done(
+                        stored,
+                        stored.get("status").text() + ", " + stored.get("lines").integer() + " lines, id "
+                                + stored.get("id").text());
+        return ExitCodes.OK;
+    }
+
+    static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** Ends after this many bytes, because a log can grow while it is sent. */
+    private static InputStream counted(InputStream log, long bytes, ProgressBar progress) {
+        return new FilterInputStream(log) {
+            @Override
+            public int read(byte[] to, int start, int length) throws IOException {
+                long left = bytes - progress.done();
+                int count = left == 0 ? -1 : in.read(to, start, (int) Math.min(length, left));
+                progress.advance(Math.max(0, count));
+                return count;
+            }
+        };
+    }
+
+    private static int send(CliInvocation run) {
+        InputEncoding encoding =
+                run.has(InputEncoding.NAME) ? InputEncoding.of(run) : new InputEncoding(Optional.of("binary"));
+        InputLineReader input = new InputLineReader(run.context().in(), encoding);
+        Map<String, Long> totals = new LinkedHashMap<>();
+        List<String> lines = new ArrayList<>();
+        // A wrong project or login is reported before the first line comes.
+        ingest(run, lines, totals);
+        try (ProgressBar progress = run.output().progress("send", 0)) {
+            long chars = 0;
+            for (Optional<byte[]> line = input.nextOrBlank(); line.isPresent(); line = input.nextOrBlank()) {
+                lines.add(text(line.get()));
+                chars += lines.getLast().length();
+                if (lines.size() == BATCH_LINES_MAX || chars >= BATCH_CHARS_MAX || !input.isReady()) {
+                    ingest(run, lines, totals);
+                    progress.advance(lines.size());
+                    lines.clear();
+                    chars = 0;
+                }
+            }
+        }
+        CliResultBuilder result = new CliResultBuilder();
+        totals.forEach(result::number);
+        run.output()
+                .done(
+                        result.make(),
+                        totals.entrySet().stream()
+                                .filter(each ->
+                                        each.getValue() > 0 || each.getKey().equals("accepted"))
+                                .map(each -> each.getValue() + " " + each.getKey())
+                                .collect(Collectors.joining(", ")));
+        return ExitCodes.OK;
+    }
+
+    /** A line that is not UTF-8 is read as windows-1252, as the server does, so that no line ends the command. */
+    private static String text(byte[] line) {
+        String text = new String(line, StandardCharsets.UTF_8);
+        if (text.indexOf('\uFFFD') >= 0 && !Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line)) {
+            text = new String(line, Charset.forName("windows-1252"));
+        }
+        return text.length() <= LINE_CHARS_MAX
+                ? text
+                : text.substring(0, text.offsetByCodePoints(LINE_CHARS_MAX - 1, 1));
+    }
+
+    /** Waits while the backlog of the project is full. */
+    private static void ingest(CliInvocation run, List<String> lines, Map<String, Long> totals) {
+        for (boolean isFirst = true; ; isFirst = false) {
+            try {
+                Value receipt = run.call("logs.ingest", run.request().texts("lines", lines));
+                Stream.of("accepted", "rejected", "cut")
+                        .forEach(name -> totals.merge(name, receipt.get(name).integer(), Long::sum));
+                return;
+            } catch (SynapClientException refused) {
+                if (!refused.is(ErrorCode.TOO_MANY_REQUESTS)) {
+                    throw refused;
+                }
+                if (isFirst) {
+                    run.output().note("waiting: " + refused.detail());
+                }
+                PollDelay.of(RETRY_PAUSE);
+            }
+        }
+    }
+}

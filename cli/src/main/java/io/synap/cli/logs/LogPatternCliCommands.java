@@ -1,0 +1,115 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** The commands on the patterns of a project. Stateless. */
+final class LogPatternCliCommands {
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<Boolean> UNDO = CliParameter.flag("--undo", "", "Do the opposite.");
+    private static final CliParameter<Long> VARIABLE = CliParameter.number(
+            "--variable N", "variable", "The variable, counted from 1. Without it, a merge is undone.");
+    private static final CliResultPrinter EDITED = CliResultPrinter.done(
+            result -> result.get("applied").flag() ? "OK" : "accepted; a worker has not finished it yet");
+
+    private LogPatternCliCommands() {}
+
+    static CliCommandGroup group() {
+        CliCommandGroup patterns = new CliCommandGroup("patterns", "Show and correct the patterns of a project.");
+        patterns.command("list", "List the patterns, the most frequent first.", PROJECT, LogProjectCliCommands.SEARCH)
+                .with(
+                        LogReadCliCommands.level("severity__gte"),
+                        CliParameter.flag("--ignored", "ignored", "List the ignored patterns."),
+                        CliParameter.text("--order-by FIELD", "order_by", "Such as last_seen_ms; default: count."),
+                        CliParameter.choice("--order ORDER", "order", "asc or desc.", "asc", "desc"))
+                .lists("logs.list_patterns", new TableColumns("id", "count", "severity", "name", "template"));
+        addFind(patterns);
+        patterns.command("show", "Show a pattern with its variables and examples.", PROJECT, ID)
+                .calls("logs.get_pattern", LogPatternCliCommands::print);
+        patterns.command(
+                        "name",
+                        "Name a pattern; an empty name removes it.",
+                        PROJECT,
+                        ID,
+                        CliParameter.text("NAME", "name", ""))
+                .calls("logs.update_pattern", EDITED);
+        patterns.command("ignore", "Hide a pattern from lists.", PROJECT, ID, UNDO)
+                .runs(run -> EDITED.print(
+                        run,
+                        run.call(
+                                "logs.update_pattern",
+                                run.request().json("ignored", Boolean.toString(!run.has(UNDO))))));
+        patterns.command(
+                        "merge",
+                        "Make one pattern of several, with the id of the first.",
+                        PROJECT,
+                        CliParameter.texts("ID...", "ids", ""))
+                .calls("logs.merge_patterns", EDITED);
+        patterns.command("split", "Give the values of a variable patterns of their own.", PROJECT, ID, VARIABLE, UNDO)
+                .runs(run -> {
+                    if (run.has(UNDO) && run.has(VARIABLE)) {
+                        throw run.misused("use either --variable or --undo");
+                    }
+                    return EDITED.print(run, run.call(run.has(UNDO) ? "logs.undo_split" : "logs.split_pattern"));
+                });
+        patterns.command("remine", "Find and count the patterns again, from the retained records.", PROJECT)
+                .calls("logs.remine", EDITED)
+                .confirm("Replace the counts of %s by those of its retained records?");
+        return patterns;
+    }
+
+    private static void addFind(CliCommandGroup patterns) {
+        patterns.command(
+                        "find",
+                        "Find the patterns that answer a question.",
+                        PROJECT,
+                        CliParameter.text("QUESTION", "question", ""),
+                        CliParameter.number("--limit N", "limit", "The most patterns; default: 10."))
+                .calls(
+                        "logs.find_patterns",
+                        (run, found) -> LogProjectCliCommands.print(
+                                run,
+                                found,
+                                List.of(Map.entry(
+                                        "matches", new TableColumns("id", "score", "count", "name", "template")))));
+    }
+
+    private static int print(CliInvocation run, Value pattern) {
+        return LogProjectCliCommands.print(
+                run,
+                pattern,
+                List.of(
+                        LogClassificationCliCommands.EVIDENCE,
+                        Map.entry(
+                                "variables",
+                                new TableColumns()
+                                        .column("variable", "index")
+                                        .column("count")
+                                        .column("distinct")
+                                        .column("top", "top", LogPatternCliCommands::top)),
+                        Map.entry(
+                                "parts",
+                                new TableColumns()
+                                        .column("part", "id")
+                                        .column("count")
+                                        .column("template")),
+                        Map.entry(
+                                "examples",
+                                new TableColumns().instant("time", "time_ms").column("example", "text"))));
+    }
+
+    private static Value top(Value values) {
+        return new Value.Text(values.elements().stream()
+                .map(each -> each.get("value").text() + " (" + each.get("count").integer() + ")")
+                .collect(Collectors.joining(", ")));
+    }
+}

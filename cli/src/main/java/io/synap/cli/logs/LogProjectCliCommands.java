@@ -1,0 +1,137 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+import static io.synap.cli.command.CliResultPrinter.result;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ConfirmationPrompt;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The commands on projects and their files, and the group of all commands on logs. Stateless. */
+public final class LogProjectCliCommands {
+    static final CliParameter<String> PROJECT = CliParameter.text("PROJECT", "project", "");
+    static final CliParameter<String> SEARCH =
+            CliParameter.text("--search WORDS", "search", "Only those with all these words.");
+    static final CliParameter<Boolean> DELETED =
+            CliParameter.flag("--deleted", "deleted", "List those that were deleted softly.");
+
+    static final CliParameter<Boolean> HARD =
+            CliParameter.flag("--hard", "hard", "Remove it for ever, with all that belongs to it.");
+    private static final List<CliParameter<?>> SETTINGS = List.of(
+            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--description TEXT", "description", "What it is about."),
+            CliParameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
+            CliParameter.time("--keep-for TIME", "retention_ms", "How long records are kept; 0s for no limit."),
+            CliParameter.size(
+                    "--keep-bytes SIZE",
+                    "retention_bytes",
+                    "Compressed size of the records that are kept; 0 for no limit."));
+
+    private LogProjectCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup logs = new CliCommandGroup("logs", "Analyse logs.").add(projects());
+        LogIngestCliCommands.addTo(logs);
+        LogReadCliCommands.addTo(logs);
+        LogAssistantCliCommands.addTo(logs);
+        LogAnalysisCliCommands.addTo(logs);
+        logs.add(LogClassificationCliCommands.group()).add(KnowledgeBaseCliCommands.group());
+        TicketCliCommands.addTo(logs);
+        AnomalyCliCommands.addTo(logs);
+        LogSearchCliCommands.addTo(logs);
+        LogExportCliCommand.addTo(logs);
+        logs.add(AlertCliCommands.group()).add(AiProviderCliCommands.group());
+        logs.add(ShareLinkCliCommands.group());
+        logs.add(LogPatternCliCommands.group())
+                .add(LogSourceCliCommands.group())
+                .add(files());
+        TableColumns counts = new TableColumns("source", "lines", "bytes")
+                .instant("last", "last_ms")
+                .column("formats")
+                .column("problems");
+        logs.command("stats", "Show the counts, the backlog and the sources of a project.", PROJECT)
+                .calls("logs.stats", (run, stats) -> print(run, stats, List.of(Map.entry("sources", counts))));
+        return logs;
+    }
+
+    private static CliCommandGroup projects() {
+        CliCommandGroup projects = new CliCommandGroup("projects", "Manage projects: logs that are mined together.");
+        projects.command("list", "List the projects.", SEARCH, DELETED)
+                .lists(
+                        "logs.list_projects",
+                        new TableColumns("id", "name")
+                                .instant("created", "created_ms")
+                                .column("description"));
+        projects.command("create", "Create a project.", CliParameter.text("PROJECT", "id", ""))
+                .with(SETTINGS)
+                .calls("logs.create_project", done("OK"));
+        projects.command("show", "Show the settings of a project.", PROJECT).calls("logs.get_project", result());
+        projects.command("change", "Change the settings of a project.", PROJECT)
+                .with(SETTINGS)
+                .calls("logs.update_project", done("OK"));
+        projects.command(
+                        "delete",
+                        "Hide a project until it is restored, or remove it.",
+                        PROJECT,
+                        HARD,
+                        ConfirmationPrompt.YES)
+                .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
+        projects.command("restore", "Restore a project that was deleted softly.", PROJECT)
+                .calls("logs.restore_project", done("OK"));
+        return projects;
+    }
+
+    private static CliCommandGroup files() {
+        CliParameter<String> id = CliParameter.text("ID", "id", "");
+        CliCommandGroup files = new CliCommandGroup("files", "Manage the files that were uploaded.");
+        files.command("list", "List the files of a project, the newest first.", PROJECT, SEARCH, DELETED)
+                .lists(
+                        "logs.list_files",
+                        new TableColumns("id", "name", "status", "bytes", "lines").instant("created", "created_ms"));
+        files.command("show", "Show a file with the progress of its upload.", PROJECT, id)
+                .calls("logs.get_file", result());
+        files.command(
+                        "delete",
+                        "Hide a file and its records, or remove them.",
+                        PROJECT,
+                        id,
+                        HARD,
+                        ConfirmationPrompt.YES)
+                .runs(run -> delete(run, "logs.delete_file", "the file with all its records"));
+        return files;
+    }
+
+    static int delete(CliInvocation run, String command, String what) {
+        if (run.has(HARD) && !ConfirmationPrompt.isConfirmed(run, "Remove " + what + "?")) {
+            return ExitCodes.NEGATIVE;
+        }
+        return done("OK").print(run, run.call(command));
+    }
+
+    /** Prints the fields of a result, and below them a table for each of these lists that is not empty. */
+    static int print(CliInvocation run, Value result, List<Map.Entry<String, TableColumns>> tables) {
+        CliOutput output = run.output();
+        if (output.isJson()) {
+            return result().print(run, result);
+        }
+        Map<String, Value> fields = new LinkedHashMap<>(result.members());
+        fields.values().removeIf(Value.Sequence.class::isInstance);
+        output.result(new Value.Structure(fields));
+        for (Map.Entry<String, TableColumns> table : tables) {
+            List<Value> rows = result.get(table.getKey()).elements();
+            if (!rows.isEmpty()) {
+                output.result(new Value.Text(""));
+                table.getValue().print(output, rows);
+            }
+        }
+        return ExitCodes.OK;
+    }
+}

@@ -1,0 +1,180 @@
+package io.synap.cli.logs;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliPageFetcher;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliSubscriptionPrinter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.AnsiStyle;
+import io.synap.cli.output.CliEventLineBuilder;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.JsonValueParser;
+import io.synap.cli.output.PlainTextFormatter;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** The commands that print records. Stateless. */
+final class LogReadCliCommands {
+    private static final CliParameter<String> ANY_PROJECT =
+            CliParameter.text("[PROJECT]", "project", "Default: all projects.");
+    static final CliParameter<Map<String, String>> WHERE = CliParameter.pairs(
+            "--where FIELD=VALUE",
+            "",
+            "A filter such as logger=db, message__like=%%refused%% or attributes.status__gte=500; can be repeated.");
+    static final CliParameter<Boolean> RAW = CliParameter.flag("--raw", "", "Print only the text of each record.");
+    private static final CliParameter<Boolean> FIRST =
+            CliParameter.flag("--first", "", "Start with the oldest record.");
+    private static final CliParameter<Duration> SINCE =
+            CliParameter.time("--since TIME", "", "Start this long ago, such as 10m.");
+    static final CliParameter<Instant> FROM =
+            CliParameter.instant("--from TIME", "from", "Start at this time, such as 2026-03-01T10:00:00Z.");
+    private static final List<CliParameter<?>> SELECTION = List.of(
+            level("level__gte"),
+            LogProjectCliCommands.SEARCH,
+            CliParameter.text("--source ID", "source", "Only records of this source or file."),
+            CliParameter.text("--pattern ID", "pattern_id", "Only records of this pattern."),
+            WHERE,
+            SINCE,
+            FROM,
+            FIRST,
+            RAW);
+
+    private LogReadCliCommands() {}
+
+    static CliParameter<String> level(String field) {
+        return CliParameter.choice(
+                "--level LEVEL",
+                field,
+                "Only this level and more severe ones.",
+                "trace",
+                "debug",
+                "info",
+                "warn",
+                "error",
+                "fatal");
+    }
+
+    static void addTo(CliCommandGroup logs) {
+        logs.command("read", "Print the latest records, in the order of their arrival.", ANY_PROJECT)
+                .with(SELECTION)
+                .with(CliParameter.instant("--to TIME", "to", "End before this time."), CliPageFetcher.LIMIT)
+                .runs(LogReadCliCommands::read);
+        logs.command("tail", "Print records as they arrive.", LogProjectCliCommands.PROJECT)
+                .with(SELECTION)
+                .with(CliParameter.text("--cursor CURSOR", "cursor", "Continue after the record with this cursor."))
+                .with(CliSubscriptionPrinter.ALL)
+                .runs(LogReadCliCommands::tail);
+    }
+
+    /** The options that select the records of a calculation. {@link #request} reads them. */
+    static List<CliParameter<?>> filters() {
+        return List.of(
+                level("level__gte"),
+                LogProjectCliCommands.SEARCH,
+                WHERE,
+                SINCE,
+                FROM,
+                CliParameter.instant("--to TIME", "to", "End before this time."));
+    }
+
+    static CliRequestBuilder request(CliInvocation run, Instant now) {
+        if (run.has(SINCE) && run.has(FROM)) {
+            throw run.misused("use either --since or --from");
+        }
+        CliRequestBuilder filters = where(run);
+        run.find(SINCE).ifPresent(ago -> filters.number("from", now.minus(ago).toEpochMilli()));
+        return run.request().and(filters);
+    }
+
+    static CliRequestBuilder where(CliInvocation run) {
+        CliRequestBuilder filters = new CliRequestBuilder();
+        // With an operator, the server refuses a field that it does not know.
+        run.find(WHERE)
+                .orElse(Map.of())
+                .forEach((name, value) -> filters.text(name.contains("__") ? name : name + "__eq", value));
+        return filters;
+    }
+
+    private static int read(CliInvocation run) {
+        CliOutput output = run.output();
+        Instant now = Instant.now();
+        boolean ascending = run.has(FIRST) || run.get(CliPageFetcher.LIMIT) == 0;
+        Consumer<Value> print = record -> print(run, output, record, record);
+        List<Value> newestFirst = new ArrayList<>();
+        boolean hasMore = CliPageFetcher.forEach(
+                run,
+                run.has(ANY_PROJECT) ? "logs.list_records" : "logs.list_all_records",
+                () -> request(run, now).text("order", ascending ? "asc" : "desc"),
+                ascending ? print : newestFirst::add);
+        newestFirst.reversed().forEach(print);
+        output.flush();
+        CliPageFetcher.noteIf(hasMore, output);
+        return ExitCodes.OK;
+    }
+
+    private static int tail(CliInvocation run) {
+        CliOutput output = run.output();
+        CliRequestBuilder request = request(run, Instant.now());
+        if (run.has(FIRST)) {
+            request.text("from", "first");
+        }
+        return CliSubscriptionPrinter.follow(run, run.client().events("logs.subscribe", request.make()), event -> {
+            boolean isRecord = event.type().equals("log-update");
+            if (isRecord) {
+                print(run, output, CliSubscriptionPrinter.valueOf(event), event.get("record"));
+            } else if (event.type().equals("gap")) {
+                output.described(
+                        CliSubscriptionPrinter.valueOf(event),
+                        new CliEventLineBuilder(output.style())
+                                .kind("gap")
+                                .word("records are missing here")
+                                .toString());
+            } else {
+                CliSubscriptionPrinter.noteOpened(output, event, "following the project; Ctrl-C ends it");
+            }
+            output.flush();
+            return isRecord;
+        });
+    }
+
+    static void print(CliInvocation run, CliOutput output, Value whole, Value stored) {
+        if (output.isJson()) {
+            output.event(whole, "");
+            return;
+        }
+        Value record = stored instanceof Value.Json(var document) ? JsonValueParser.parse(document) : stored;
+        String body = record.get("body").text();
+        if (run.has(RAW)) {
+            output.event(whole, body);
+            return;
+        }
+        AnsiStyle style = output.style();
+        String level =
+                String.format(Locale.ROOT, "%-5s", record.get("level").text().replace("unknown", "-"));
+        CliEventLineBuilder line = new CliEventLineBuilder(style)
+                .word(style.faint(TableColumns.timestamp(record.get("time_ms").integer())))
+                .word(
+                        switch (level.strip()) {
+                            case "error", "fatal" -> style.red(level);
+                            case "warn" -> style.yellow(level);
+                            default -> PlainTextFormatter.escaped(level, false);
+                        })
+                .name(
+                        run.has(ANY_PROJECT) || run.has(LogProjectCliCommands.PROJECT)
+                                ? Value.nothing()
+                                : record.get("project"))
+                .name(record.get("source"))
+                // Further lines are indented, so that none looks like a record.
+                .word(PlainTextFormatter.escaped(body, true).replace("\n", "\n    "));
+        output.described(whole, line.toString());
+    }
+}

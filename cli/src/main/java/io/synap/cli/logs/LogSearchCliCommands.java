@@ -1,0 +1,140 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.List;
+
+/** The commands that use the search index. Stateless. */
+final class LogSearchCliCommands {
+    private static final CliParameter<String> QUERY = CliParameter.text(
+            "[QUERY]", "q", "Words, \"a phrase\", start*, field:value, OR, NOT and parentheses; default: all records.");
+    private static final CliParameter<String> MODE = CliParameter.choice(
+            "--mode MODE", "mode", "text, meaning (the query is a question) or both.", "text", "meaning", "both");
+    private static final CliParameter<Duration> SINCE =
+            CliParameter.time("--since TIME", "last_ms", "Start this long ago, such as 10m.");
+    private static final List<CliParameter<?>> RANGE =
+            List.of(SINCE, LogReadCliCommands.FROM, CliParameter.instant("--to TIME", "to", "End before this time."));
+    private static final List<CliParameter<?>> PAGE = List.of(
+            CliParameter.number("-n, --limit N", "limit", "The most records, up to 1000; default: 100."),
+            CliParameter.text("--cursor CURSOR", "cursor", "Continue with older records."),
+            LogReadCliCommands.RAW);
+    private static final List<CliParameter<?>> FILTERS =
+            List.of(MODE, LogReadCliCommands.level("level__gte"), LogReadCliCommands.WHERE);
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+
+    private LogSearchCliCommands() {}
+
+    static void addTo(CliCommandGroup logs) {
+        logs.command("search", "Print the latest records that match, in the order of their times.", PROJECT, QUERY)
+                .with(FILTERS)
+                .with(RANGE)
+                .with(PAGE)
+                .runs(run -> records(run, call(run, "logs.search")));
+        logs.command("histogram", "Count the records that match by steps of time.", PROJECT, QUERY)
+                .with(FILTERS)
+                .with(RANGE)
+                .with(
+                        CliParameter.time("--step TIME", "step_ms", "The width of a step; default: up to 100 steps."),
+                        CliParameter.text("--by FIELD", "by", "The field to group by; default: level."))
+                .runs(run -> table(
+                        run,
+                        call(run, "logs.histogram"),
+                        "buckets",
+                        new TableColumns()
+                                .instant("start", "start_ms")
+                                .column("count")
+                                .column("counts")));
+        logs.command(
+                        "top",
+                        "Show the most frequent values of a field.",
+                        PROJECT,
+                        CliParameter.text("FIELD", "field", ""),
+                        QUERY)
+                .with(FILTERS)
+                .with(RANGE)
+                .with(CliParameter.number("-n, --limit N", "limit", "The most values; default: 10."))
+                .runs(run -> table(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
+        logs.command("index", "Show how much of a project the search index has.", PROJECT)
+                .calls("logs.index_status", CliResultPrinter.result());
+        logs.add(saved());
+    }
+
+    private static CliCommandGroup saved() {
+        CliCommandGroup saved = new CliCommandGroup("searches", "Manage saved searches.");
+        List<CliParameter<?>> texts = List.of(
+                CliParameter.text("--name TEXT", "name", "Name for people."),
+                CliParameter.text("--description TEXT", "description", "What it finds."));
+        String about = "The arguments of a search, such as {\"q\":\"timeout\",\"last_ms\":3600000}.";
+        saved.command("list", "List the saved searches of a project.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists("logs.list_searches", new TableColumns("id", "name", "query"));
+        saved.command("create", "Save a search.", PROJECT, ID, CliParameter.json("JSON", "query", about))
+                .with(texts)
+                .calls("logs.create_search", CliResultPrinter.done("OK"));
+        saved.command("show", "Show a saved search.", PROJECT, ID).calls("logs.get_search", CliResultPrinter.result());
+        saved.command(
+                        "change",
+                        "Change a saved search.",
+                        PROJECT,
+                        ID,
+                        CliParameter.json("--query JSON", "query", about))
+                .with(texts)
+                .calls("logs.update_search", CliResultPrinter.done("OK"));
+        saved.command("delete", "Delete a saved search.", PROJECT, ID)
+                .calls("logs.delete_search", CliResultPrinter.done("OK"));
+        saved.command("run", "Print the latest records of a saved search.", PROJECT, ID)
+                .with(RANGE)
+                .with(PAGE)
+                .calls("logs.run_search", LogSearchCliCommands::records);
+        return saved;
+    }
+
+    private static Value call(CliInvocation run, String command) {
+        return run.call(command, run.request().and(LogReadCliCommands.where(run)));
+    }
+
+    private static int records(CliInvocation run, Value page) {
+        CliOutput output = run.output();
+        page.get("data").elements().reversed().forEach(record -> LogReadCliCommands.print(run, output, record, record));
+        output.flush();
+        page.get("metadata")
+                .get("cursor")
+                .textIfAny()
+                .ifPresent(cursor -> output.note("there may be more: --cursor " + cursor));
+        noteGaps(output, page.get("metadata"));
+        return ExitCodes.OK;
+    }
+
+    private static int table(CliInvocation run, Value result, String rows, TableColumns columns) {
+        CliOutput output = run.output();
+        if (output.isJson()) {
+            return CliResultPrinter.result().print(run, result);
+        }
+        columns.print(output, result.get(rows).elements());
+        noteGaps(output, result);
+        return ExitCodes.OK;
+    }
+
+    private static void noteGaps(CliOutput output, Value about) {
+        Value index = about.get("index");
+        if (about.get("timed_out").flag()) {
+            output.note("the result is partial: the search has reached its time limit");
+        }
+        index.get("reason")
+                .textIfAny()
+                .ifPresent(reason ->
+                        output.note("the index is " + index.get("state").text() + ": " + reason));
+        if (index.get("behind_batches").integer() > 0) {
+            output.note("the index lacks the records of the last "
+                    + index.get("behind_ms").integer() + " ms");
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.output.TableColumns;
+
+/** The commands on the sources of a project. Stateless. */
+final class LogSourceCliCommands {
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliResultPrinter STATE = CliResultPrinter.done(source -> source.get("state")
+                    .text()
+            + source.get("port").integerIfAny().stream()
+                    .mapToObj(port -> ", port " + port)
+                    .findAny()
+                    .orElse("")
+            + source.get("reason").textIfAny().map(reason -> ": " + reason).orElse(""));
+
+    private LogSourceCliCommands() {}
+
+    static CliCommandGroup group() {
+        CliCommandGroup sources = new CliCommandGroup("sources", "Manage where the server gets lines from.");
+        sources.command(
+                        "list",
+                        "List the sources of a project.",
+                        PROJECT,
+                        LogProjectCliCommands.SEARCH,
+                        LogProjectCliCommands.DELETED)
+                .lists("logs.list_sources", new TableColumns("id", "type", "state", "lines", "problems", "reason"));
+        sources.command("create", "Create a source, and start it.", PROJECT, ID)
+                .with(
+                        CliParameter.choice(
+                                        "--type TYPE",
+                                        "type",
+                                        "syslog, gelf, file, command, http or push.",
+                                        "syslog",
+                                        "gelf",
+                                        "file",
+                                        "command",
+                                        "http",
+                                        "push")
+                                .required(),
+                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.number("--port PORT", "port", "Port of a syslog or GELF listener."),
+                        CliParameter.choice(
+                                "--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
+                        CliParameter.text("--path PATH", "path", "File on the server to follow."),
+                        CliParameter.choice(
+                                "--from PLACE",
+                                "from",
+                                "Where a file is read first: beginning or end.",
+                                "beginning",
+                                "end"),
+                        CliParameter.text("--command NAME", "command", "A name in the server's logs.commands."),
+                        CliParameter.text("--url URL", "url", "Address to poll."),
+                        CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each poll; can be repeated."),
+                        CliParameter.time(
+                                "--interval TIME", "interval_ms", "Time between polls, or between runs of a command."))
+                .calls("logs.create_source", STATE);
+        sources.command("show", "Show a source with its state and its counts.", PROJECT, ID)
+                .calls("logs.get_source", CliResultPrinter.result());
+        sources.command("stop", "Stop a source.", PROJECT, ID).calls("logs.stop_source", STATE);
+        sources.command("start", "Start a source that is stopped, failing or deleted softly.", PROJECT, ID)
+                .calls("logs.start_source", STATE);
+        sources.command("delete", "Stop and delete a source. Its records stay.", PROJECT, ID)
+                .with(CliParameter.flag("--hard", "hard", "Also remove its position and its counts."))
+                .calls("logs.delete_source", CliResultPrinter.done("OK"));
+        return sources;
+    }
+}

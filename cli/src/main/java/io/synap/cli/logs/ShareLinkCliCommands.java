@@ -1,0 +1,73 @@
+package io.synap.cli.logs;
+
+import static io.synap.cli.logs.LogProjectCliCommands.PROJECT;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.PasswordPrompt;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The commands on share links. Stateless. */
+final class ShareLinkCliCommands {
+    private static final CliParameter<Boolean> PASSWORD = CliParameter.flag(
+            "--password", "", "Protect it with a password, which is asked for or read from standard input.");
+
+    private ShareLinkCliCommands() {}
+
+    static CliCommandGroup group() {
+        CliCommandGroup shares = new CliCommandGroup("share", "Show an analysis to people without a login.");
+        shares.command(
+                        "create",
+                        "Create a link, and print it once.",
+                        PROJECT,
+                        CliParameter.text("ANALYSIS", "analysis_id", ""))
+                .with(
+                        CliParameter.text("--name TEXT", "name", "Name in the list, such as for whom it is."),
+                        CliParameter.time("--expires-in TIME", "expires_in_ms", "How long it works. Default: 7d."),
+                        CliParameter.number(
+                                "--max-views N", "max_views", "How often it shows the report. Default: no limit."),
+                        PASSWORD,
+                        CliParameter.bool(
+                                "--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
+                .runs(ShareLinkCliCommands::create);
+        shares.command("list", "List the links of a project, the newest first.", PROJECT, LogProjectCliCommands.SEARCH)
+                .lists(
+                        "logs.list_shares",
+                        new TableColumns("id")
+                                .column("analysis", "analysis_id")
+                                .column("status")
+                                .column("views")
+                                .column("max_views")
+                                .column("password", "has_password")
+                                .instant("expires", "expires_ms")
+                                .column("name"));
+        shares.command("revoke", "End a link.", PROJECT, CliParameter.text("ID", "id", ""))
+                .calls("logs.revoke_share", CliResultPrinter.done("OK"));
+        return shares;
+    }
+
+    private static int create(CliInvocation run) {
+        CliRequestBuilder request = run.request();
+        if (run.has(PASSWORD)) {
+            request.text("password", PasswordPrompt.readNew(run.context(), "Password of the link"));
+        }
+        Map<String, Value> link =
+                new LinkedHashMap<>(run.call("logs.create_share", request).members());
+        String url = new Value.Structure(link).get("url").text();
+        if (url.startsWith("/")) {
+            // The server has no public address.
+            url = ServerAddress.firstListening(run.servers()).http(url).toString();
+            link.put("url", new Value.Text(url));
+        }
+        run.output().value(new Value.Structure(link), url);
+        return ExitCodes.OK;
+    }
+}

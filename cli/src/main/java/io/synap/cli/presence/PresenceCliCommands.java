@@ -1,0 +1,69 @@
+package io.synap.cli.presence;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliSubscriptionPrinter;
+import io.synap.cli.event.CliEventFormatter;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.TableColumns;
+import java.util.Set;
+
+/** The commands on the members of rooms. Stateless. */
+public final class PresenceCliCommands {
+    private static final Set<String> PRESENCE_EVENTS = Set.of("join", "leave", "presence", "deleted");
+
+    private static final CliParameter<String> ROOM = CliParameter.text("ROOM", "room", "");
+
+    private static final TableColumns MEMBERS =
+            new TableColumns("member", "info", "connections").instant("since", "since");
+
+    private PresenceCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup presence = new CliCommandGroup("presence", "Show the members of rooms, or join a room.");
+        presence.command("list", "List the members of a room.", ROOM).lists("presence.list", MEMBERS);
+        presence.command(
+                        "join",
+                        "Join a room until interrupted, and print members that join and leave. The room does not need"
+                                + " to exist.")
+                .with(ROOM)
+                .with(CliParameter.text("MEMBER", "member", ""))
+                .with(CliParameter.json("--info JSON", "info", "Information that other members see."))
+                .with(CliSubscriptionPrinter.ALL)
+                .runs(run -> CliSubscriptionPrinter.print(
+                        run,
+                        "presence.join",
+                        run.request().flag("watch", true),
+                        "in the room; Ctrl-C ends it",
+                        CliEventFormatter::describe));
+        presence.command("watch", "Print members that join and leave a room, until interrupted. The room must exist.")
+                .with(ROOM)
+                .with(CliSubscriptionPrinter.ALL)
+                .runs(PresenceCliCommands::watch);
+        return presence;
+    }
+
+    /** Leaves out the events of the room, which the subscription also delivers. */
+    private static int watch(CliInvocation run) {
+        CliOutput output = run.output();
+        return CliSubscriptionPrinter.follow(
+                run,
+                run.client()
+                        .events(
+                                "stream.subscribe",
+                                run.request().flag("presence", true).make()),
+                event -> {
+                    if (event.type().equals("opened")) {
+                        output.note("watching the room; Ctrl-C ends it");
+                    }
+                    if (!PRESENCE_EVENTS.contains(event.type())) {
+                        return false;
+                    }
+                    output.described(
+                            CliSubscriptionPrinter.valueOf(event), CliEventFormatter.describe(output.style(), event));
+                    output.flush();
+                    return true;
+                });
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.cli.profile;
+
+import io.synap.cli.command.CliCommand;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Lets a server record a profile, writes its flame graph and prints the costliest methods. Stateless. */
+public final class ProfilerCliCommand {
+    /** For the start of the recorder, and for reading the recording. */
+    private static final Duration DEADLINE = Duration.ofMinutes(1);
+
+    private static final CliParameter<Duration> FOR =
+            CliParameter.time("--for TIME", "", "How long to record, up to 5m.").withDefault(Duration.ofSeconds(30));
+    private static final CliParameter<String> EVENT = CliParameter.choice(
+                    "--event WORD",
+                    "",
+                    "What to sample: cpu, java for only Java code, or alloc for allocations.",
+                    "cpu",
+                    "java",
+                    "alloc")
+            .withDefault("cpu");
+    private static final CliParameter<Path> OUT = CliParameter.file("--out FILE", "", "Where to write the flame graph.")
+            .withDefault(Path.of("profile.html"));
+    private static final CliParameter<Path> COLLAPSED =
+            CliParameter.file("--collapsed FILE", "", "Also write collapsed stacks, for other tools.");
+
+    private ProfilerCliCommand() {}
+
+    public static CliCommand command() {
+        return new CliCommand("profile", "Record where a running server spends its time, and write a flame graph.")
+                .with(FOR, EVENT, OUT, COLLAPSED)
+                .runs(ProfilerCliCommand::record);
+    }
+
+    private static int record(CliInvocation run) throws IOException {
+        Path page = writable(run, run.get(OUT));
+        Optional<Path> stacks = run.find(COLLAPSED).map(file -> writable(run, file));
+        CliOutput output = run.output();
+        Duration duration = run.get(FOR);
+        if (output.showsProgress()) {
+            output.note("recording for " + duration.toSeconds() + " s");
+        }
+        Value profile = CliHttpClient.json(
+                run,
+                "POST",
+                "/api/v1/profile?duration_ms=" + duration.toMillis() + "&event=" + run.get(EVENT) + "&collapsed="
+                        + stacks.isPresent(),
+                run.deadlineOr(DEADLINE).plus(duration));
+        Files.writeString(page, profile.get("flame_graph").text());
+        if (stacks.isPresent()) {
+            Files.writeString(stacks.get(), profile.get("collapsed").text());
+        }
+        print(output, profile, page);
+        return ExitCodes.OK;
+    }
+
+    /** A wrong path must not cost the recording. */
+    private static Path writable(CliInvocation run, Path file) {
+        Path folder = file.toAbsolutePath().getParent();
+        if (Files.isDirectory(file)
+                || folder == null
+                || !Files.isDirectory(folder)
+                || !Files.isWritable(Files.exists(file) ? file : folder)) {
+            throw run.misused("the file " + file + " cannot be written");
+        }
+        return file;
+    }
+
+    private static void print(CliOutput output, Value profile, Path page) {
+        if (output.isJson()) {
+            CliResultBuilder facts = new CliResultBuilder().text("file", page.toString());
+            profile.members().forEach((name, value) -> {
+                if (!name.equals("flame_graph") && !name.equals("collapsed")) {
+                    facts.value(name, value);
+                }
+            });
+            output.result(facts.make());
+            return;
+        }
+        long samples = profile.get("samples").integer();
+        long lost = profile.get("lost_samples").integer();
+        if (samples > 0) {
+            new TableColumns()
+                    .column("self %", "self_percent")
+                    .column("total %", "total_percent")
+                    .column("method")
+                    .print(output, profile.get("methods").elements());
+        }
+        output.note("wrote " + page + ": " + samples + (samples == 1 ? " sample" : " samples")
+                + (lost == 0 ? "" : ", " + lost + " lost") + (samples == 0 ? "; the server was idle" : ""));
+    }
+}

@@ -1,0 +1,299 @@
+package io.synap.cli.queue;
+
+import static io.synap.cli.command.CliResultPrinter.count;
+import static io.synap.cli.command.CliResultPrinter.done;
+import static io.synap.cli.command.CliResultPrinter.field;
+import static io.synap.cli.command.CliResultPrinter.result;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliPageFetcher;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.DeadLetterCliActions;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.StdinBatchPublisher;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** The commands on queues. Stateless. */
+public final class QueueCliCommands {
+    static final CliParameter<String> QUEUE = CliParameter.text("QUEUE", "queue", "");
+
+    private static final CliParameter<String> ID = CliParameter.text("ID", "message_id", "");
+    private static final CliParameter<List<String>> RECEIPTS = CliParameter.texts(
+            "RECEIPT...", "", "A receipt that receive printed, or a message ID for the current delivery.");
+    private static final CliParameter<String> ERROR =
+            CliParameter.text("--error TEXT", "error", "The reason, which is stored with the message.");
+    private static final CliParameter<String> PAYLOAD =
+            CliParameter.content("[PAYLOAD]", "payload", "Text, - for standard input, or @FILE for a file.");
+    private static final CliParameter<Boolean> RAW =
+            CliParameter.flag("--raw", "", "Print only the payload, unchanged.");
+    private static final CliParameter<Boolean> NAMES_ONLY = CliParameter.flag("--names", "", "Print names only.");
+
+    private static final int STATS_CALLS_MAX = 64;
+    private static final TableColumns QUEUES = new TableColumns("queue", "depth", "ready", "delayed")
+            .column("in flight", "in_flight")
+            .column("dead letters", "dead_letters")
+            .column("consumers")
+            .column("oldest ms", "oldest_ready_age_ms")
+            .column("paused", "settings.paused")
+            .flag("internal");
+    private static final TableColumns MESSAGES = new TableColumns()
+            .column("id", "message_id")
+            .column("state")
+            .instant("published", "published_ms")
+            .column("priority")
+            .column("deliveries", "deliveries_total")
+            .column("bytes", "payload_length");
+    private static final TableColumns DEAD_LETTERS = new TableColumns()
+            .column("id", "message_id")
+            .column("reason")
+            .instant("died", "last_died_ms")
+            .column("deaths")
+            .column("deliveries", "deliveries_total")
+            .column("bytes", "payload_length")
+            .column("error");
+
+    private QueueCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup queue = new CliCommandGroup("queue", "Publish and receive messages of queues.");
+        addCreate(queue);
+        addPublish(queue);
+        addDeliveries(queue);
+        addQueues(queue);
+        return queue.add(deadLetters());
+    }
+
+    private static void addCreate(CliCommandGroup queue) {
+        queue.command("create", "Create a queue, or change the settings of an existing one.", QUEUE)
+                .with(CliParameter.flag("--new", "nx", "Fail if the name exists."))
+                .with(CliParameter.number("--max-depth N", "max_depth", "Maximum number of messages; 0 for no limit."))
+                .with(CliParameter.size(
+                        "--max-bytes BYTES", "max_bytes", "Maximum size of all messages, such as 64MB."))
+                .with(CliParameter.choice(
+                        "--overflow WHAT",
+                        "overflow",
+                        "What happens if the queue is full: reject or drop_oldest.",
+                        "reject",
+                        "drop_oldest"))
+                .with(CliParameter.time(
+                        "--lease TIME",
+                        "lease_ms",
+                        "Time in which a consumer must acknowledge a message, such as 30s."))
+                .with(CliParameter.number(
+                        "--max-deliveries N",
+                        "max_deliveries",
+                        "Number of deliveries after which a message becomes a dead letter."))
+                .with(CliParameter.number("--priority 0-9", "default_priority", "Default priority of messages."))
+                .with(CliParameter.number(
+                        "--prefetch N", "prefetch", "Maximum number of unacknowledged messages of one consumer."))
+                .with(CliParameter.time("--ttl TIME", "message_ttl_ms", "Default time to live of messages."))
+                .with(CliParameter.time(
+                        "--dedup-window TIME", "dedup_window_ms", "Time for which deduplication IDs are remembered."))
+                .with(CliParameter.time(
+                        "--backoff-min TIME",
+                        "backoff_min_ms",
+                        "Delay before the second delivery. It doubles with each further delivery."))
+                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
+                .with(CliParameter.number(
+                        "--fairness-every N",
+                        "fairness_every",
+                        "Every Nth delivery is a message of the lowest priority."))
+                .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
+                .with(CliParameter.time(
+                        "--dead-retention TIME", "dead_letter_retention_ms", "Time for which dead letters are kept."))
+                .calls("queue.create", done(result -> result.get("created").flag() ? "created" : "changed"));
+    }
+
+    private static void addPublish(CliCommandGroup queue) {
+        queue.command("publish", "Publish a message, or with --batch or --lines the lines of standard input.")
+                .with(QUEUE, PAYLOAD)
+                .with(CliParameter.number("--priority 0-9", "priority", "Priority; 9 is the highest."))
+                .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the first delivery."))
+                .with(CliParameter.time("--ttl TIME", "ttl_ms", "Time after which the message becomes a dead letter."))
+                .with(CliParameter.number(
+                        "--max-deliveries N",
+                        "max_deliveries",
+                        "Number of deliveries after which the message becomes a dead letter."))
+                .with(CliParameter.text(
+                        "--dedup-id ID",
+                        "dedup_id",
+                        "Messages with the same ID are published once within the queue's deduplication window."))
+                .with(CliParameter.text(
+                        "--key KEY",
+                        "ordering_key",
+                        "Ordering key; messages with the same key are delivered in order."))
+                .with(CliParameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."))
+                .with(StdinBatchPublisher.PARAMETERS)
+                .with(CliParameter.flag("--base64", "", "PAYLOAD is base64."))
+                .usage(help -> help.footer(
+                        "",
+                        "With --batch, a line is a JSON object such as {\"payload\": {\"to\": \"ada\"}, \"priority\":"
+                                + " 7, \"delay_ms\": 1000}.",
+                        "Options are defaults for fields that a line does not have."))
+                .runs(QueueCliCommands::publish);
+    }
+
+    private static void addDeliveries(CliCommandGroup queue) {
+        queue.add(QueueReceiveCliCommands.receive());
+        queue.command("ack", "Acknowledge messages.", QUEUE, RECEIPTS).runs(run -> settle(run, "ack", "acknowledged"));
+        queue.command("nack", "Return messages to the queue: at once, after a delay, or after the queue's backoff.")
+                .with(QUEUE, RECEIPTS)
+                .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
+                .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
+                .runs(run -> settle(run, "nack", "given back"));
+        queue.command("reject", "Turn messages into dead letters.", QUEUE, RECEIPTS, ERROR)
+                .runs(run -> settle(run, "reject", "rejected"));
+        queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
+                .with(CliParameter.time(
+                                "--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                        .required())
+                .runs(run -> settle(run, "extend", "extended"));
+        queue.add(QueueReceiveCliCommands.consume());
+        queue.add(QueueReceiveCliCommands.tail());
+    }
+
+    private static void addQueues(CliCommandGroup queue) {
+        queue.command("list", "List queues with statistics.", NAMES_ONLY).runs(QueueCliCommands::list);
+        queue.command("stats", "Show the statistics and settings of a queue.", QUEUE)
+                .calls("queue.stats", result());
+        queue.command("messages", "List messages without receiving them, oldest first.", QUEUE)
+                .lists("queue.messages", MESSAGES);
+        queue.command("show", "Show a message in any state with its payload and history, without receiving it.")
+                .with(QUEUE, ID)
+                .calls("queue.peek", result());
+        queue.command("length", "Print the number of messages that are ready, delayed or in flight.", QUEUE)
+                .calls("queue.len", field("depth"));
+        queue.command("purge", "Remove messages.", QUEUE)
+                .with(CliParameter.choice(
+                                "--scope WHICH",
+                                "scope",
+                                "ready: messages that wait for delivery (default); all: also messages in flight and"
+                                        + " dead letters; dead: only dead letters.",
+                                "ready",
+                                "all",
+                                "dead")
+                        .withDefault("ready"))
+                .calls("queue.purge", count("purged", "messages removed"))
+                .confirm("Remove messages of queue '%s'?");
+        queue.command("pause", "Stop deliveries until the queue is resumed.", QUEUE)
+                .calls("queue.pause", done("paused"));
+        queue.command("resume", "Resume deliveries of a paused queue.", QUEUE).calls("queue.resume", done("resumed"));
+        queue.command("delete", "Delete a queue with its messages.", QUEUE)
+                .with(CliParameter.flag("--force", "force", "Also if it is an internal queue of the server."))
+                .calls(
+                        "queue.delete",
+                        done(result -> "deleted, with " + result.get("messages").integer() + " messages"))
+                .confirm("Delete queue '%s' with its messages?");
+    }
+
+    private static CliCommandGroup deadLetters() {
+        CliCommandGroup dead = new CliCommandGroup(
+                "dead", "Manage dead letters: messages that were rejected, expired, or delivered too often.");
+        dead.command("list", "List dead letters, oldest first.", QUEUE)
+                .with(DeadLetterCliActions.FILTER)
+                .lists("queue.dead", DEAD_LETTERS);
+        dead.command("show", "Show a dead letter with its payload and history.", QUEUE, ID, RAW)
+                .calls(
+                        "queue.deadget",
+                        (run, letter) -> run.has(RAW)
+                                ? CliResultPrinter.raw(
+                                        run, letter.get("payload").bytes())
+                                : result().print(run, letter));
+        dead.add(new DeadLetterCliActions("queue.redrive", "queue.redrivestate", "queue.stats")
+                .redrive(
+                        "Return dead letters to the queue, by ID or all that match the options. Shows the progress."
+                                + " Exit code 3 if the redrive halted because messages became dead letters again.",
+                        List.of(QUEUE),
+                        CliParameter.texts("[ID...]", "ids", "")));
+        dead.command("stop", "Stop a running redrive. Exit code 1 if there is none.", QUEUE)
+                .calls(
+                        "queue.redrivestop",
+                        done(result -> result.get("stopped").flag() ? "stopped" : "there was none")
+                                .okIf(result -> result.get("stopped").flag()));
+        dead.command("remove", "Remove messages by ID, also those that are not dead letters.", QUEUE)
+                .with(CliParameter.texts("ID...", "ids", ""))
+                .calls("queue.remove", CliResultPrinter.batch("removed"));
+        dead.command("purge", "Remove all dead letters.", QUEUE)
+                .runs(run -> count("purged", "dead letters removed")
+                        .print(run, run.call("queue.purge", run.request().text("scope", "dead"))))
+                .confirm("Remove all dead letters of queue '%s'?");
+        return dead;
+    }
+
+    private static int publish(CliInvocation run) {
+        if (run.has(PAYLOAD) == StdinBatchPublisher.isUsed(run)) {
+            throw run.misused("use either PAYLOAD or one of --batch and --lines");
+        }
+        if (StdinBatchPublisher.isUsed(run)) {
+            return StdinBatchPublisher.publish(run, "queue.mpublish", "messages", "payload", "messages");
+        }
+        Value result = run.call("queue.publish");
+        String id = result.get("message_id").text();
+        run.output().done(result, result.get("duplicate").flag() ? "duplicate of message " + id : "message " + id);
+        return ExitCodes.OK;
+    }
+
+    /** Ends or changes deliveries. If there is only one, its refusal is an error. */
+    private static int settle(CliInvocation run, String command, String text) {
+        List<String> receipts = run.get(RECEIPTS);
+        CliRequestBuilder request = run.request();
+        return receipts.size() == 1
+                ? done(text).print(run, run.call("queue." + command, request.text("receipt", receipts.getFirst())))
+                : CliResultPrinter.batch(text)
+                        .print(run, run.call("queue." + command, request.texts("receipts", receipts)));
+    }
+
+    private record StatsCall(Value name, CompletionStage<Value> stats) {}
+
+    private static int list(CliInvocation run) {
+        SynapClient client = run.client();
+        // A name that is not text is returned in an object.
+        List<Value> names = CliPageFetcher.names(run, "queue.list", "queues").stream()
+                .map(name -> name instanceof Value.Structure ? name.get("queue") : name)
+                .toList();
+        if (run.has(NAMES_ONLY)) {
+            run.output().result(new Value.Sequence(names));
+            return ExitCodes.OK;
+        }
+        List<Value> rows = new ArrayList<>();
+        Deque<StatsCall> calls = new ArrayDeque<>();
+        for (Value name : names) {
+            if (calls.size() == STATS_CALLS_MAX) {
+                addRow(calls.remove(), rows);
+            }
+            CliRequestBuilder request = new CliRequestBuilder().bytes("queue", name.bytes());
+            calls.add(new StatsCall(name, client.command("queue.stats", request.make())));
+        }
+        calls.forEach(call -> addRow(call, rows));
+        QUEUES.print(run.output(), rows);
+        return ExitCodes.OK;
+    }
+
+    private static void addRow(StatsCall call, List<Value> rows) {
+        try {
+            Value stats = CliInvocation.await(call.stats());
+            rows.add(new CliResultBuilder()
+                    .value("queue", call.name())
+                    .all(stats)
+                    .make());
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.QUEUE_NOT_FOUND)) {
+                throw failed;
+            }
+            // The queue was deleted after it was listed.
+        }
+    }
+}

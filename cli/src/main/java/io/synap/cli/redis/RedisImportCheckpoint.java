@@ -1,0 +1,82 @@
+package io.synap.cli.redis;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** The position of an import, and its results so far. It is stored as JSON. Confined to one run. */
+final class RedisImportCheckpoint {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int REASONS_MAX = 50;
+    private static final int FILE_BYTES_MAX = 16 << 20;
+
+    /** @param example the first key with this reason */
+    record Skipped(long count, String example) {}
+
+    /** The source, the target and the options. */
+    public String identity = "";
+
+    public String position = "";
+
+    /** The last key that was imported. If the server does not have it, the server has lost its data or is another one. */
+    public long lastDatabase;
+
+    public byte[] lastKey = {};
+
+    public long read;
+    public long imported;
+    public long expired;
+    public long libraries;
+
+    /** By reason. */
+    public Map<String, Skipped> skipped = new LinkedHashMap<>();
+
+    void skip(String reason, Object what) {
+        skipped.merge(
+                skipped.size() < REASONS_MAX || skipped.containsKey(reason) ? reason : "other reasons",
+                new Skipped(1, what.toString()),
+                (first, _) -> new Skipped(first.count + 1, first.example));
+    }
+
+    static Optional<RedisImportCheckpoint> load(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            return Optional.empty();
+        }
+        String wrong = "'" + file + "' is not the state of an import; name another file with --state";
+        try {
+            RedisImportCheckpoint state = Files.size(file) > FILE_BYTES_MAX
+                    ? null
+                    : JSON.readValue(Files.readAllBytes(file), RedisImportCheckpoint.class);
+            if (state == null || state.identity.isEmpty()) {
+                throw new IllegalArgumentException(wrong);
+            }
+            return Optional.of(state);
+        } catch (JacksonException other) {
+            throw new IllegalArgumentException(wrong, other);
+        }
+    }
+
+    void save(Path file) {
+        Path next = file.resolveSibling(file.getFileName() + ".tmp");
+        try {
+            Files.write(
+                    next,
+                    JSON.writeValueAsBytes(this),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.SYNC);
+            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliCredentials;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.ProgressBar;
+import io.synap.cli.resp.CliRespConnection;
+import io.synap.cli.resp.ConfigAndSlowlogCliCommands;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.tls.TlsFiles;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.text.FilePaths;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** The command {@code import redis}. Stateless. */
+public final class RedisImportCommand {
+
+    /** Redis needs seconds for the DUMP of a very large key. */
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
+
+    private static final String ADVICE = "check the URL, which starts with rediss:// for TLS";
+    private static final String PASSWORD = "REDISCLI_AUTH";
+
+    private static final CliParameter<String> SOURCE = CliParameter.text(
+            "SOURCE",
+            "",
+            "An RDB file, which can be gzipped; - for standard input; or"
+                    + " redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], with TLS rediss://. The"
+                    + " password can also be in $" + PASSWORD + ".");
+    private static final CliParameter<String> EXISTING = CliParameter.choice(
+                    "--existing WHAT",
+                    "",
+                    "What to do with a key that exists: keep (default) or replace.",
+                    "keep",
+                    "replace")
+            .withDefault("keep");
+    private static final CliParameter<Path> STATE = CliParameter.file(
+                    "--state FILE", "", "File that lets an interrupted import continue; default: synap-import.json.")
+            .withDefault(Path.of("synap-import.json"));
+    private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
+            "--source-cacert FILE", "", "Authorities that sign the certificate of Redis; default: Java's.");
+    private static final CliParameter<Path> CERTIFICATE =
+            CliParameter.file("--source-cert FILE", "", "Client certificate for Redis.");
+    private static final CliParameter<Path> KEY =
+            CliParameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
+
+    private RedisImportCommand() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup group = new CliCommandGroup("import", "Copy the data of another system.");
+        group.command(
+                        "redis",
+                        "Copy all keys and functions of Redis or Valkey. Exit code 1 if something was skipped.",
+                        SOURCE,
+                        EXISTING,
+                        STATE,
+                        AUTHORITIES,
+                        CERTIFICATE,
+                        KEY,
+                        ConfigAndSlowlogCliCommands.ADDRESS)
+                .runs(RedisImportCommand::run);
+        return group;
+    }
+
+    private static int run(CliInvocation run) throws IOException {
+        Path file = run.get(STATE);
+        Optional<RedisImportCheckpoint> saved = RedisImportCheckpoint.load(file);
+        if (!Files.isWritable(file.toAbsolutePath().resolveSibling("."))) {
+            throw new IllegalArgumentException("'" + file + "' cannot be written; name another file with --state");
+        }
+        CliOutput output = run.output();
+        ServerAddress address = ConfigAndSlowlogCliCommands.address(run);
+        try (RedisNodeConnections nodes =
+                        connect(run, address, run.tls(), run.login(), ConfigAndSlowlogCliCommands.ADVICE);
+                RedisImportSource source = source(run)) {
+            RedisImportTarget target =
+                    RedisImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
+            RedisImportCheckpoint state =
+                    start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+            try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
+                RedisImporter importer = new RedisImporter(target, state, file, output, progress);
+                source.read(state.position, importer);
+                var _ = importer.finish();
+            } catch (RuntimeException failure) {
+                output.note("the import is incomplete; the same command continues it");
+                throw failure;
+            }
+            Files.deleteIfExists(file);
+            return summarize(state, output);
+        }
+    }
+
+    private static RedisImportCheckpoint start(
+            Optional<RedisImportCheckpoint> saved, String identity, RedisImportTarget target, CliOutput output) {
+        RedisImportCheckpoint state = saved.orElseGet(RedisImportCheckpoint::new);
+        if (state.identity.equals(identity) && target.has(new ImportedKey(state.lastDatabase, state.lastKey, 0))) {
+            output.note("continuing after " + state.read + " keys");
+            return state;
+        }
+        if (saved.isPresent()) {
+            output.note("the source, the server or an option has changed since the interrupted import; starting again");
+        }
+        RedisImportCheckpoint fresh = new RedisImportCheckpoint();
+        fresh.identity = identity;
+        return fresh;
+    }
+
+    private static RedisImportSource source(CliInvocation run) throws IOException {
+        if (!run.get(SOURCE).contains("://")) {
+            return RdbImportSource.open(
+                    FilePaths.of(run.get(SOURCE)), run.context().in());
+        }
+        RedisUrl url =
+                RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
+        if (run.has(CERTIFICATE) != run.has(KEY)) {
+            throw run.misused("'--source-cert' and '--source-cert-key' must be used together");
+        }
+        TlsFiles tls = new TlsFiles(
+                run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+        try {
+            RedisNodeConnections nodes = connect(run, url.address(), tls, url.login(), ADVICE);
+            try {
+                return new LiveRedisImportSource(nodes, url.database());
+            } catch (RuntimeException failed) {
+                nodes.close();
+                throw failed;
+            }
+        } catch (SynapClientException failure) {
+            throw explained(failure, url.address());
+        }
+    }
+
+    /** Otherwise the user could take the first failure of Redis for one of Synap. */
+    private static SynapClientException explained(SynapClientException failure, ServerAddress redis) {
+        String start = "Redis at " + redis;
+        if (failure.kind() == ErrorCode.Kind.REJECTED) {
+            String login = failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD : "";
+            return SynapClientException.ofServer(failure.code(), start + " answers: " + failure.detail() + login);
+        }
+        String reason = failure.detail().contains("PKIX")
+                ? "its certificate is not trusted; name the authority with --source-cacert FILE"
+                : failure.detail() + (failure.is(ClientFault.NOT_CONNECTED) ? "" : "; " + ADVICE);
+        return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
+    }
+
+    private static RedisNodeConnections connect(
+            CliInvocation run, ServerAddress first, TlsFiles tls, CliCredentials login, String advice) {
+        return new RedisNodeConnections(first, address -> {
+            CliRespConnection connection =
+                    new CliRespConnection(address, tls, run.deadlineOr(DEADLINE), StandardCharsets.ISO_8859_1, advice);
+            try {
+                connection.logIn(login);
+                return connection;
+            } catch (SynapClientException refused) {
+                connection.close();
+                throw refused;
+            }
+        });
+    }
+
+    private static int summarize(RedisImportCheckpoint state, CliOutput output) {
+        List<Value> reasons = state.skipped.entrySet().stream()
+                .map(each -> new CliResultBuilder()
+                        .number("skipped", each.getValue().count())
+                        .text("example", each.getValue().example())
+                        .text("reason", each.getKey())
+                        .make())
+                .toList();
+        long skipped = state.skipped.values().stream()
+                .mapToLong(RedisImportCheckpoint.Skipped::count)
+                .sum();
+        CliResultBuilder summary = new CliResultBuilder()
+                .number("imported", state.imported)
+                .number("expired", state.expired)
+                .number("libraries", state.libraries)
+                .number("skipped", skipped);
+        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).make());
+        if (!output.isJson() && skipped > 0) {
+            output.rows(List.of("skipped", "example", "reason"), reasons);
+        }
+        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

@@ -1,0 +1,88 @@
+package io.synap.cli.replay;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.CliResultPrinter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.TableColumns;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+
+/** The commands on snapshots of requests. Stateless. */
+public final class RequestReplayCliCommands {
+    /** Above the longest timeout of a replay. */
+    private static final Duration DEADLINE = Duration.ofMinutes(3);
+
+    private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
+    private static final CliParameter<String> PROJECT = CliParameter.text("PROJECT", "project", "");
+    private static final CliParameter<String> TARGET =
+            CliParameter.text("--target URL", "target", "Base URL of the service.");
+    private static final CliParameter<List<String>> IGNORE =
+            CliParameter.texts("--ignore PATH", "ignore", "Path in JSON that is not compared; can be repeated.");
+    private static final CliParameter<Map<String, String>> HEADERS =
+            CliParameter.pairs("--header NAME=VALUE", "", "Set a header; can be repeated.");
+    private static final CliParameter<List<String>> REMOVED =
+            CliParameter.texts("--remove-header NAME", "", "Leave out a header; can be repeated.");
+    private static final CliParameter<String> BODY =
+            CliParameter.content("--body BODY", "", "Another body: a text, @FILE, or - for standard input.");
+
+    private RequestReplayCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup replay = new CliCommandGroup("replay", "Look at captured HTTP requests, and send them again.");
+        replay.command(
+                        "list",
+                        "List snapshots, the newest first.",
+                        CliParameter.text("[PROJECT]", "project", ""),
+                        CliParameter.text("--search WORDS", "search", "Only those with all these words."),
+                        CliParameter.fields(
+                                "--filter NAME=VALUE", "filter", "Such as status__gte=500; can be repeated."))
+                .lists(
+                        "replay.list",
+                        new TableColumns("id")
+                                .instant("time", "time_ms")
+                                .column("method")
+                                .column("path")
+                                .column("status")
+                                .column("duration_ms"));
+        replay.command("show", "Show a snapshot.", ID).calls("replay.get", CliResultPrinter.result());
+        replay.command("delete", "Remove a snapshot.", ID).calls("replay.delete", CliResultPrinter.done("OK"));
+        replay.command("send", "Send a snapshot again. The exit code is 1 if the structure differs.", ID, TARGET)
+                .with(HEADERS, REMOVED, BODY, IGNORE)
+                .with(
+                        CliParameter.pairs("--query NAME=VALUE", "query", "Set a parameter; can be repeated."),
+                        CliParameter.text("--path PATH", "path", "Another path."),
+                        CliParameter.choice(
+                                "--redacted WORD",
+                                "redacted",
+                                "What to do with placeholders: refuse, omit or send.",
+                                "refuse",
+                                "omit",
+                                "send"))
+                .runs(RequestReplayCliCommands::send);
+        replay.command("settings", "Show which snapshots a project keeps, and their counts.", PROJECT)
+                .calls("replay.get_settings", CliResultPrinter.result());
+        replay.command("configure", "Set the rules, the default target or the ignored paths.", PROJECT, TARGET, IGNORE)
+                .with(CliParameter.json("--rules JSON", "rules", "Such as [{\"status\":\"5xx\"},{\"sample\":0.01}]."))
+                .calls("replay.configure", CliResultPrinter.done("OK"));
+        return replay;
+    }
+
+    private static int send(CliInvocation run) {
+        CliRequestBuilder request = run.request();
+        CliRequestBuilder headers = request.object("headers");
+        run.find(HEADERS).ifPresent(all -> all.forEach(headers::text));
+        run.find(REMOVED).ifPresent(all -> all.forEach(name -> headers.json(name, "null")));
+        run.find(BODY)
+                .ifPresent(body -> request.text("body", Base64.getEncoder().encodeToString(run.content(body)))
+                        .text("body_encoding", "base64"));
+        Value result = run.callWithin(DEADLINE, "replay.send", request);
+        run.output().result(run.output().isJson() ? result : result.get("comparison"));
+        return result.get("comparison").get("same_structure").flag() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

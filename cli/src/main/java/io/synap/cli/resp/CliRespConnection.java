@@ -1,0 +1,263 @@
+package io.synap.cli.resp;
+
+import io.synap.cli.command.CliCredentials;
+import io.synap.cli.command.ServerAddress;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.tls.TlsFiles;
+import io.synap.client.wire.Value;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * A connection over the Redis protocol. Confined to its owner. Its methods throw {@link SynapClientException} if the server
+ * returns an error, or no reply.
+ */
+public final class CliRespConnection implements AutoCloseable {
+    private static final int BULK_BYTES_MAX = 64 * 1024 * 1024;
+    private static final int ELEMENTS_MAX = 1_000_000;
+    private static final int LINE_BYTES_MAX = 64 * 1024;
+    private static final int DEPTH_MAX = 8;
+    private static final int BUFFER_BYTES = 64 * 1024;
+    private static final byte[] LINE_END = {'\r', '\n'};
+
+    private final ServerAddress server;
+    private final Charset charset;
+    private final Socket socket;
+    private final InputStream in;
+    private final OutputStream out;
+
+    /**
+     * @param charset of the texts in commands and replies; ISO 8859-1 keeps all bytes
+     * @param advice ends the message if the server does not accept connections
+     */
+    public CliRespConnection(ServerAddress server, TlsFiles tls, Duration timeout, Charset charset, String advice) {
+        this.server = server;
+        this.charset = charset;
+        String host = server.bareHost();
+        int millis = (int) Math.min(Integer.MAX_VALUE, timeout.toMillis());
+        Socket plain = new Socket();
+        try {
+            plain.setSoTimeout(millis);
+            plain.setTcpNoDelay(true);
+            plain.connect(new InetSocketAddress(host, server.port()), millis);
+            socket = server.secure() ? tls.connect(plain, host, server.port()) : plain;
+            in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+            out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
+        } catch (IOException unreachable) {
+            String reason = unreachable instanceof UnknownHostException ? "no such host" : unreachable.getMessage();
+            throw SynapClientException.of(
+                    ClientFault.NOT_CONNECTED,
+                    "no Redis protocol at " + server + " (" + reason + "); " + advice,
+                    unreachable);
+        }
+    }
+
+    public void logIn(CliCredentials login) {
+        if (login.isPresent()) {
+            var _ = call(login.command().stream()
+                    .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                    .toArray());
+        }
+    }
+
+    public Value call(Object... words) {
+        send(List.of(words));
+        return receive();
+    }
+
+    /** Sends a command at the latest with the next {@link #receive}. A word is a byte array, or is converted to a text. */
+    public void send(List<?> words) {
+        try {
+            out.write(head('*', words.size()));
+            for (Object word : words) {
+                byte[] bytes =
+                        word instanceof byte[] raw ? raw : word.toString().getBytes(charset);
+                out.write(head('$', bytes.length));
+                out.write(bytes);
+                out.write(LINE_END);
+            }
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
+    public Value receive() {
+        try {
+            out.flush();
+            return reply(line(), 0);
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
+    /**
+     * Receives a bulk string of any size without holding it in memory; returns false if it is null.
+     *
+     * @param reader gets a stream and its length, and reads no more than that; the rest is skipped, also if it finds the
+     *     content invalid and throws {@link IllegalArgumentException}
+     */
+    public boolean receive(ObjLongConsumer<InputStream> reader) {
+        try {
+            out.flush();
+            String line = line();
+            if (!line.startsWith("$") || line.startsWith("$-")) {
+                return !reply(line, 0).isNull();
+            }
+            Bulk bulk = new Bulk(number(line.substring(1)));
+            try {
+                reader.accept(bulk, bulk.left);
+            } catch (IllegalArgumentException unreadable) {
+                in.skipNBytes(bulk.left + LINE_END.length);
+                throw unreadable;
+            }
+            in.skipNBytes(bulk.left + LINE_END.length);
+            return true;
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
+    private final class Bulk extends InputStream {
+        private long left;
+
+        Bulk(long length) {
+            left = length;
+        }
+
+        @Override
+        public int read() {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) {
+            if (left == 0) {
+                return -1;
+            }
+            try {
+                int read = in.read(target, offset, (int) Math.min(length, left));
+                if (read < 0) {
+                    throw new EOFException();
+                }
+                left -= read;
+                return read;
+            } catch (IOException failed) {
+                throw lost(failed);
+            }
+        }
+    }
+
+    private SynapClientException lost(IOException failure) {
+        if (failure instanceof SocketTimeoutException) {
+            return SynapClientException.of(
+                    ClientFault.DEADLINE_PASSED, "no answer arrived from " + server + " within the deadline", failure);
+        }
+        String reason = failure instanceof EOFException ? "the server closed the connection" : failure.getMessage();
+        return SynapClientException.of(ClientFault.CONNECTION_LOST, server + ": " + reason, failure);
+    }
+
+    private static byte[] head(char kind, int count) {
+        return (kind + Integer.toString(count) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private Value reply(String line, int depth) throws IOException {
+        String rest = line.isEmpty() ? "" : line.substring(1);
+        return switch (line.isEmpty() ? ' ' : line.charAt(0)) {
+            case '+' -> new Value.Text(rest);
+            case ':' -> new Value.Whole(number(rest));
+            case '-' -> throw errorOf(rest);
+            case '$' -> bulk(count(rest, BULK_BYTES_MAX));
+            case '*' -> list(count(rest, ELEMENTS_MAX), depth);
+            default -> throw protocolError();
+        };
+    }
+
+    private static long number(String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException other) {
+            throw protocolError();
+        }
+    }
+
+    private static SynapClientException errorOf(String text) {
+        int space = text.indexOf(' ');
+        return space < 0
+                ? SynapClientException.ofServer(text, "")
+                : SynapClientException.ofServer(text.substring(0, space), text.substring(space + 1));
+    }
+
+    private static int count(String text, int max) {
+        long count = number(text);
+        if (count < -1 || count > max) {
+            throw protocolError();
+        }
+        return (int) count;
+    }
+
+    private Value bulk(int length) throws IOException {
+        if (length < 0) {
+            return Value.nothing();
+        }
+        byte[] bytes = in.readNBytes(length + 2);
+        if (bytes.length < length + 2) {
+            throw new EOFException();
+        }
+        return new Value.Text(new String(bytes, 0, length, charset));
+    }
+
+    private Value list(int count, int depth) throws IOException {
+        if (depth == DEPTH_MAX) {
+            throw protocolError();
+        }
+        List<Value> elements = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            elements.add(reply(line(), depth + 1));
+        }
+        return count < 0 ? Value.nothing() : new Value.Sequence(elements);
+    }
+
+    private String line() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int each = in.read(); each != '\n'; each = in.read()) {
+            if (each < 0) {
+                throw new EOFException();
+            }
+            if (line.size() == LINE_BYTES_MAX) {
+                throw protocolError();
+            }
+            line.write(each);
+        }
+        return line.toString(StandardCharsets.UTF_8).stripTrailing();
+    }
+
+    private static SynapClientException protocolError() {
+        return SynapClientException.of(ClientFault.PROTOCOL_BROKEN);
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException ignored) {
+            // The reply has been received, so this error has no effect.
+        }
+    }
+}

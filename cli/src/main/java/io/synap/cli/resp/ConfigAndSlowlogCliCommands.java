@@ -1,0 +1,164 @@
+package io.synap.cli.resp;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.CliRequestBuilder;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The commands {@code config} and {@code slowlog}, which use the Redis protocol. Stateless. */
+public final class ConfigAndSlowlogCliCommands {
+    public static final String ADVICE = "use --resp to set the address";
+
+    private static final int PORT_DEFAULT = 6380;
+
+    public static final CliParameter<String> ADDRESS = CliParameter.text(
+            "--resp HOST:PORT",
+            "",
+            "Address of the Redis protocol, with TLS rediss://HOST:PORT; default: $SYNAP_RESP, then that of the"
+                    + " server.");
+    private static final CliParameter<String> PATTERN = CliParameter.text(
+                    "[PATTERN]", "", "A pattern such as max*; default: all settings.")
+            .withDefault("*");
+    private static final CliParameter<String> TEXT = CliParameter.text(
+                    "[TEXT]", "", "Only settings whose names contain TEXT.")
+            .withDefault("");
+    private static final CliParameter<String> NAME = CliParameter.text("NAME", "", "");
+    private static final CliParameter<String> VALUE = CliParameter.text("VALUE", "", "");
+    private static final CliParameter<Long> LIMIT = CliParameter.number(
+                    "--limit N", "", "Maximum number of entries; default: 10.")
+            .withDefault(10L);
+
+    private ConfigAndSlowlogCliCommands() {}
+
+    public static CliCommandGroup config() {
+        CliCommandGroup config = new CliCommandGroup("config", "Show, change, reload and check settings.");
+        config.command("get", "Print settings by their names in Redis. Exit code 1 if none matches.", PATTERN, ADDRESS)
+                .runs(run -> printSettings(
+                        run, call(run, "CONFIG", "GET", run.get(PATTERN)).elements()));
+        config.command("set", "Change a live setting, by its name in Redis.", NAME, VALUE, ADDRESS)
+                .runs(run -> done("OK").print(run, call(run, "CONFIG", "SET", run.get(NAME), run.get(VALUE))));
+        config.command("show", "List the settings in force, and where they come from.", TEXT)
+                .runs(run -> {
+                    List<Value> rows = run.call("config.show").get("settings").elements().stream()
+                            .filter(setting -> setting.get("name").text().contains(run.get(TEXT)))
+                            .toList();
+                    run.output().rows(List.of("name", "value", "source", "live"), rows);
+                    return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
+                });
+        config.command("reload", "Read the configuration file again, and list the settings that have changed.")
+                .runs(run -> {
+                    run.output()
+                            .rows(
+                                    List.of("name", "value", "applied"),
+                                    run.call("config.reload").get("settings").elements());
+                    return ExitCodes.OK;
+                });
+        return config;
+    }
+
+    public static CliCommandGroup slowLog() {
+        CliCommandGroup slowLog = new CliCommandGroup("slowlog", "Show slow commands of the Redis protocol.");
+        slowLog.command("get", "List slow commands, newest first.", LIMIT, ADDRESS)
+                .runs(run -> {
+                    Value entries = call(run, "SLOWLOG", "GET", Long.toString(run.get(LIMIT)));
+                    List<Value> rows = entries.elements().stream()
+                            .map(entry -> row(entry.elements()))
+                            .toList();
+                    run.output().rows(List.of("id", "at", "micros", "command", "client"), rows);
+                    return ExitCodes.OK;
+                });
+        slowLog.command("reset", "Clear the list.", ADDRESS)
+                .runs(run -> done("OK").print(run, call(run, "SLOWLOG", "RESET")));
+        return slowLog;
+    }
+
+    /** @param settings name, value, name, value and so on */
+    private static int printSettings(CliInvocation run, List<Value> settings) {
+        List<Value> rows = new ArrayList<>();
+        for (int i = 0; i + 1 < settings.size(); i += 2) {
+            rows.add(new CliResultBuilder()
+                    .value("name", settings.get(i))
+                    .value("value", settings.get(i + 1))
+                    .make());
+        }
+        run.output().rows(List.of("name", "value"), rows);
+        return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
+    }
+
+    private static Value row(List<Value> entry) {
+        return new CliResultBuilder()
+                .value("id", entry.get(0))
+                .text("at", Instant.ofEpochSecond(entry.get(1).integer()).toString())
+                .value("micros", entry.get(2))
+                .text(
+                        "command",
+                        entry.get(3).elements().stream().map(Value::text).collect(Collectors.joining(" ")))
+                .value("client", entry.size() > 4 ? entry.get(4) : Value.nothing())
+                .make();
+    }
+
+    private static Value call(CliInvocation run, Object... words) {
+        ServerAddress address = address(run);
+        try (CliRespConnection connection =
+                new CliRespConnection(address, run.tls(), run.deadline(), StandardCharsets.UTF_8, ADVICE)) {
+            connection.logIn(run.login());
+            return connection.call(words);
+        }
+    }
+
+    /** The server's address for the Redis protocol. */
+    public static ServerAddress address(CliInvocation run) {
+        Optional<String> configured = run.find(ADDRESS)
+                .or(() -> Optional.ofNullable(run.context().environment().get("SYNAP_RESP")));
+        if (configured.isPresent()) {
+            return ServerAddress.parse(configured.get(), PORT_DEFAULT);
+        }
+        ServerAddress first = ServerAddress.parse(run.servers().getFirst());
+        // The default ports belong together, also if the server has no HTTP.
+        return first.port() == ServerAddress.PORT_DEFAULT && !first.secure()
+                ? new ServerAddress(false, first.host(), PORT_DEFAULT)
+                : askServer(run);
+    }
+
+    /** On a machine with several servers, the default port is that of another one. */
+    private static ServerAddress askServer(CliInvocation run) {
+        ServerAddress server = ServerAddress.firstListening(run.servers());
+        Map<String, String> settings = new HashMap<>();
+        try {
+            run.call("config.show", new CliRequestBuilder())
+                    .get("settings")
+                    .elements()
+                    .forEach(each -> settings.put(
+                            each.get("name").text(), each.get("value").text()));
+        } catch (SynapClientException refused) {
+            // A user who may only read can still use the default port.
+            if (!refused.is(ErrorCode.NO_PERMISSION)) {
+                throw refused;
+            }
+        }
+        // Behind a proxy or a mapped port, the server's own ports say nothing.
+        boolean isDirect = Integer.toString(server.port()).equals(settings.get("http.port"));
+        return isDirect
+                ? new ServerAddress(
+                        "true".equals(settings.get("tls.resp")),
+                        server.host(),
+                        Integer.parseInt(settings.getOrDefault("resp.port", "0")))
+                : new ServerAddress(false, server.host(), PORT_DEFAULT);
+    }
+}

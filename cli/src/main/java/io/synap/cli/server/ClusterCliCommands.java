@@ -1,0 +1,89 @@
+package io.synap.cli.server;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ExitCodes;
+import io.synap.client.wire.Value;
+import java.util.List;
+
+/** The group {@code cluster}: servers that replicate with Raft. Stateless. */
+public final class ClusterCliCommands {
+    private static final List<String> COLUMNS = List.of("name", "address", "role", "answers", "behind", "version");
+
+    private static final CliParameter<String> NODE =
+            CliParameter.text("NODE", "node", "The member's name, such as n1.");
+    private static final CliParameter<String> TO =
+            CliParameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
+
+    private ClusterCliCommands() {}
+
+    public static CliCommandGroup group() {
+        CliCommandGroup cluster =
+                new CliCommandGroup("cluster", "Show and change the cluster that the server belongs to.");
+        cluster.command(
+                        "status",
+                        "Show the leader, and what each member does. Exit code 1 if there is no leader, or if a member"
+                                + " does not answer.")
+                .runs(ClusterCliCommands::status);
+        cluster.command(
+                        "drain",
+                        "Let another member lead, for example before the server of the leader is stopped for long.",
+                        CliParameter.text(
+                                "[NODE]", "node", "The member's name, such as n1. Default with --to: the leader."),
+                        TO)
+                .calls("cluster.drain", ClusterCliCommands::printDrain);
+        cluster.command(
+                        "remove",
+                        "Remove a member, whose server then stops. Its data stays in its folder; the others continue.",
+                        NODE)
+                .calls("cluster.remove", done(result -> "the server is no member of the cluster any more"));
+        ShardingCliCommands.addTo(cluster);
+        return cluster;
+    }
+
+    private static int printDrain(CliInvocation run, Value result) {
+        String changed = run.find(TO).orElse("another member") + " leads";
+        String unchanged = run.find(TO).isPresent() ? "the leader need not change" : "it does not lead";
+        return done(result.get("changed").flag() ? changed : unchanged + ", so there is nothing to do")
+                .print(run, result);
+    }
+
+    /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
+    private static int status(CliInvocation run) {
+        Value status = CliHttpClient.json(run, "GET", "/api/v1/cluster", run.deadline());
+        List<Value> members = status.get("members").elements();
+        boolean led = !status.get("leader").text().isEmpty();
+        if (run.output().isJson()) {
+            run.output().result(status);
+        } else {
+            run.output().rows(COLUMNS, members);
+            run.output()
+                    .note("the feature level is " + status.get("feature_level").integer());
+            for (Value member : members) {
+                Value limits = member.get("other_limits");
+                for (Value limit : limits.isNull() ? List.<Value>of() : limits.elements()) {
+                    run.output()
+                            .note(member.get("name").text() + " has another limit than the leader, " + limit.text());
+                }
+            }
+            if (!led) {
+                run.output().note("the cluster has no leader; a majority of the members has to run");
+            }
+            long voters = members.stream()
+                    .filter(each -> !each.get("role").text().equals("spare"))
+                    .count();
+            if (voters % 2 == 0) {
+                run.output()
+                        .note("an even number of members survives no more failures than one member less; add or"
+                                + " remove one");
+            }
+        }
+        boolean complete =
+                led && members.stream().allMatch(each -> each.get("answers").flag());
+        return complete ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

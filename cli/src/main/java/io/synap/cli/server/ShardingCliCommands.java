@@ -1,0 +1,164 @@
+package io.synap.cli.server;
+
+import static io.synap.cli.command.CliResultPrinter.done;
+
+import io.synap.cli.command.CliCommandGroup;
+import io.synap.cli.command.CliHttpClient;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.command.ConfirmationPrompt;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.client.error.RejectedException;
+import io.synap.client.wire.Value;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** The commands of the group {@code cluster} about its shard groups, and their shards. Stateless. */
+final class ShardingCliCommands {
+
+    private static final List<String> COLUMNS = List.of("group", "leader", "shards", "keys", "used_bytes", "members");
+
+    /** A move takes as long as the copy of a shard. */
+    private static final Duration MOVE_TIME_MAX = Duration.ofHours(1);
+
+    private static final CliParameter<String> NODES =
+            CliParameter.text("NODES", "nodes", "Its members as in cluster.nodes, such as m1@db4:15700,m2@db5:15700.");
+    private static final CliParameter<Long> GROUP = CliParameter.number("GROUP", "group", "The number of the group.");
+    private static final CliParameter<Long> SHARD =
+            CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
+    private static final CliParameter<List<Long>> WITHOUT =
+            CliParameter.numbers("--without GROUP", "", "Move all shards away from this group.");
+
+    private static final CliParameter<List<Long>> LOST =
+            CliParameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
+
+    private ShardingCliCommands() {}
+
+    static void addTo(CliCommandGroup cluster) {
+        cluster.command(
+                        "groups",
+                        "Show the groups of nodes, and how many shards they have. Exit code 1 if one has no leader.")
+                .runs(ShardingCliCommands::list);
+        cluster.command("add-group", "Make a cluster without data a further group of this one.", NODES)
+                .calls(
+                        "cluster.add_group",
+                        done(result -> "the servers are group "
+                                + result.get("group").integer() + "; './synap cluster rebalance' moves shards to it"));
+        cluster.command("remove-group", "Remove a group that has no shards. Its servers can be stopped then.", GROUP)
+                .calls("cluster.remove_group", done(result -> "the group does not belong to the cluster any more"));
+        cluster.command("move", "Move a shard to another group, while clients use it.", SHARD, GROUP)
+                .runs(ShardingCliCommands::move);
+        cluster.command(
+                        "rebalance",
+                        "Move shards until all groups have about as many. Exit code 1 if that is not possible.",
+                        WITHOUT)
+                .runs(ShardingCliCommands::rebalance);
+        cluster.command("take-over", "Let a group serve the shards that are lost. They are empty then.", GROUP, LOST)
+                .with(ConfirmationPrompt.YES)
+                .runs(ShardingCliCommands::takeOver);
+    }
+
+    /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
+    private static int takeOver(CliInvocation run) throws Exception {
+        String question = "Give up the data of all shards that no running group has, and let group %s serve them?";
+        if (ConfirmationPrompt.canAsk(run)
+                && !ConfirmationPrompt.isConfirmed(run, question.formatted(run.get(GROUP)))) {
+            return ExitCodes.NEGATIVE;
+        }
+        return done(result -> "shards taken over: " + result.get("shards").integer())
+                .print(run, run.call("cluster.take_over"));
+    }
+
+    /** Asks over HTTP, because a WebSocket opens only if there is a leader. */
+    private static List<Value> groups(CliInvocation run) {
+        return CliHttpClient.json(run, "GET", "/api/v1/cluster/groups", run.deadline())
+                .get("groups")
+                .elements();
+    }
+
+    private static int list(CliInvocation run) {
+        List<Value> groups = groups(run);
+        run.output()
+                .rows(
+                        COLUMNS,
+                        run.output().isJson()
+                                ? groups
+                                : groups.stream().map(ShardingCliCommands::row).toList());
+        boolean led =
+                groups.stream().noneMatch(each -> each.get("leader").text().isEmpty());
+        return led ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+
+    private static Value row(Value group) {
+        return new CliResultBuilder()
+                .value("group", group.get("group"))
+                .value("leader", group.get("leader"))
+                .value("shards", new Value.Whole(group.get("shards").elements().size()))
+                .value("keys", group.get("keys"))
+                .value("used_bytes", group.get("used_bytes"))
+                .text(
+                        "members",
+                        group.get("members").elements().stream()
+                                .map(Value::text)
+                                .collect(Collectors.joining(",")))
+                .make();
+    }
+
+    private static int move(CliInvocation run) {
+        Value result = move(run, run.get(SHARD), run.get(GROUP));
+        run.output().done(result, result.get("changed").flag() ? "the shard has moved" : "the group has it already");
+        return ExitCodes.OK;
+    }
+
+    /** Over HTTP too, which is not interrupted when the leader of the server's group changes. */
+    private static Value move(CliInvocation run, long shard, long group) {
+        String body = "{\"shard\":" + shard + ",\"group\":" + group + "}";
+        return CliHttpClient.json(run, "POST", "/api/v1/cluster/move", body, run.deadlineOr(MOVE_TIME_MAX));
+    }
+
+    private static int rebalance(CliInvocation run) {
+        Map<Integer, List<Integer>> shards = new TreeMap<>();
+        for (Value group : groups(run)) {
+            int number = (int) group.get("group").integer();
+            if (group.get("leader").text().isEmpty()) {
+                run.output().note("group " + number + " has no leader; nothing was moved");
+                return ExitCodes.NEGATIVE;
+            }
+            shards.put(
+                    number,
+                    group.get("shards").elements().stream()
+                            .map(each -> (int) each.integer())
+                            .toList());
+        }
+        List<Integer> emptied =
+                run.find(WITHOUT).orElse(List.of()).stream().map(Long::intValue).toList();
+        if (!shards.keySet().containsAll(emptied) || emptied.containsAll(shards.keySet())) {
+            throw run.misused("--without names some of the groups " + shards.keySet() + ", but not all");
+        }
+        ShardRebalancePlanner plan = new ShardRebalancePlanner(shards, emptied);
+        int moved = 0;
+        for (Optional<ShardRebalancePlanner.Move> next = plan.next(); next.isPresent(); next = plan.next()) {
+            ShardRebalancePlanner.Move move = next.get();
+            try {
+                var _ = move(run, move.shard(), move.to());
+                plan.done(move);
+                moved++;
+                run.output()
+                        .note("shard " + move.shard() + " has moved from group " + move.from() + " to " + move.to());
+            } catch (RejectedException stays) {
+                run.output().note(String.valueOf(stays.getMessage()));
+            }
+        }
+        Value result = new CliResultBuilder()
+                .value("moved", new Value.Whole(moved))
+                .value("even", new Value.Flag(plan.isEven()))
+                .make();
+        run.output().done(result, "moved shards: " + moved + (plan.isEven() ? "" : "; others have to stay"));
+        return plan.isEven() ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

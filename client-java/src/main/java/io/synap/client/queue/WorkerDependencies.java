@@ -1,7 +1,0 @@
-package io.synap.client.queue;
-
-import io.synap.client.transport.Caller;
-import java.util.concurrent.Executor;
-
-/** A worker's server caller and handler executor. Immutable. */
-record WorkerDependencies(Caller caller, Executor executor) {}

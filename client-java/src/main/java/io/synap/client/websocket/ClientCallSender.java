@@ -1,0 +1,434 @@
+package io.synap.client.websocket;
+
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Call;
+import io.synap.client.transport.Command;
+import io.synap.client.wire.Frames;
+import io.synap.client.wire.WireWriter;
+import io.synap.protocol.error.ErrorCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends calls, and decides what happens to them when the connection is lost. Thread-safe.
+ *
+ * <p>While few calls are in progress, the caller writes its call itself, which gives the shortest response time.
+ * Otherwise calls go through the backlog, and one thread, the sender, combines them into frames, which grow with the
+ * load. A thread must hold the wire lock to write.
+ */
+final class ClientCallSender implements Runnable {
+    /** The maximum size of all waiting calls in bytes; a single call may be larger. */
+    static final long BACKLOG_BYTES_MAX = 16L * 1024 * 1024;
+
+    private static final System.Logger LOG = System.getLogger(ClientCallSender.class.getName());
+    private static final int FRAME_BYTES = 64 * 1024;
+    private static final int FRAME_BYTES_KEPT = 1024 * 1024;
+    /** The size of a frame besides its requests: the session and the number below which all calls are answered. */
+    private static final int FRAME_HEAD_BYTES_MAX = 64;
+
+    private static final int DIRECT_BYTES_MAX = 4 * 1024;
+    private static final int DIRECT_CALLS_MAX = 3;
+    private static final long FAREWELL_MILLIS_MAX = 100;
+    private static final int CLOSED_TOO_LARGE = 1009;
+    private static final int CLOSED_BY_HOOK = 4430;
+    private static final long FINISH_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private final ClientIdempotencySession session = new ClientIdempotencySession();
+    private final ClientSendQueue backlog;
+    private final int messageBytesMax;
+    private final Optional<Duration> blockMax;
+
+    private final ReentrantLock wire = new ReentrantLock();
+    /** Guarded by the wire lock. */
+    private final WireWriter frame = new WireWriter(FRAME_BYTES);
+
+    // Confined to the sender.
+    private final List<OutboundClientCall> taken = new ArrayList<>();
+    private final List<OutboundClientCall> dropped = new ArrayList<>();
+
+    private volatile @Nullable WebSocketClientConnection connection;
+    private volatile String disconnectReason = "";
+    /** Accepted calls are still sent, and no more are accepted. */
+    private volatile boolean finishing;
+
+    ClientCallSender(int callsMax, int messageBytesMax, Optional<Duration> blockMax) {
+        this.backlog = new ClientSendQueue(session, callsMax, BACKLOG_BYTES_MAX);
+        this.messageBytesMax = messageBytesMax;
+        this.blockMax = blockMax;
+    }
+
+    /** Sends a call, directly or through the backlog. */
+    void send(OutboundClientCall flight) {
+        if (finishing) {
+            fail(flight, SynapClientException.of(ClientFault.CLIENT_CLOSED));
+            return;
+        }
+        if (refused(flight) || direct(flight)) {
+            return;
+        }
+        SynapClientException refusal =
+                ClientTransportThread.isCurrent() ? backlog.offer(flight) : backlog.put(flight, blockMax);
+        if (refusal != null) {
+            fail(flight, refusal);
+        }
+    }
+
+    /**
+     * Like {@link #sendOwn}, but before all other calls, so that a subscription does not miss events that these cause.
+     */
+    void sendFirst(OutboundClientCall flight) {
+        sendOwn(flight, true);
+    }
+
+    /** Sends one of the transport's own calls. It ignores the limits and does not block. */
+    void sendOwn(OutboundClientCall flight) {
+        sendOwn(flight, false);
+    }
+
+    private void sendOwn(OutboundClientCall flight, boolean before) {
+        if (refused(flight)) {
+            return;
+        }
+        SynapClientException refusal = backlog.add(flight, before);
+        if (refusal != null) {
+            fail(flight, refusal);
+        }
+    }
+
+    private boolean refused(OutboundClientCall flight) {
+        if ((long) flight.bytes + FRAME_HEAD_BYTES_MAX <= messageBytesMax) {
+            return false;
+        }
+        fail(
+                flight,
+                SynapClientException.ofServer(
+                        ErrorCode.BODY_TOO_LARGE.name(),
+                        flight.call.command() + " has " + flight.bytes + " bytes, but the client sends at most "
+                                + messageBytesMax + " (ClientOptions.messageBytesMax)"));
+        return true;
+    }
+
+    /** Writes the call on the calling thread if no other call waits and writing does not block. */
+    private boolean direct(OutboundClientCall flight) {
+        WebSocketClientConnection open = connection;
+        if (open == null
+                || flight.bytes > DIRECT_BYTES_MAX
+                || !open.isQuiet(DIRECT_CALLS_MAX, flight.bytes)
+                || ClientTransportThread.isCurrent()
+                || !wire.tryLock()) {
+            return false;
+        }
+        try {
+            if (connection != open || open.inFlight.freeWaits() <= 0 || !backlog.pass(flight)) {
+                return false;
+            }
+            if (flight.isNumbered() && flight.number == 0) {
+                flight.number = session.take();
+                if (flight.number == 0) {
+                    return false;
+                }
+            }
+            begin(flight.number != 0);
+            if (!append(open, flight)) {
+                return false;
+            }
+            transmit(open);
+            return true;
+        } finally {
+            wire.unlock();
+        }
+    }
+
+    private void begin(boolean numbered) {
+        frame.clear(FRAME_BYTES_KEPT);
+        frame.skip(WebSocketFrameOutput.HEAD_BYTES_MAX);
+        if (numbered) {
+            Frames.session(frame, session.id(), session.answeredBelow());
+        }
+    }
+
+    /** Adds the call to the calls in flight and to the frame; false if the connection is closed. */
+    private boolean append(WebSocketClientConnection open, OutboundClientCall flight) {
+        if (!open.inFlight.add(flight)) {
+            return false;
+        }
+        Call<?> call = flight.call;
+        Frames.request(
+                frame,
+                flight.id,
+                call.command().encoded(),
+                call.arguments(),
+                flight.number,
+                call.traceparent(),
+                call.durability().encoded());
+        return true;
+    }
+
+    private void transmit(WebSocketClientConnection open) {
+        try {
+            open.send(frame);
+        } catch (IOException failed) {
+            // The reading thread notices the error too, and decides what happens to the calls in flight.
+            drop(open);
+        }
+    }
+
+    private synchronized void drop(WebSocketClientConnection gone) {
+        if (connection == gone) {
+            connection = null;
+            backlog.connected(false);
+        }
+        gone.abort();
+    }
+
+    /** The loop of the sender. */
+    @Override
+    public void run() {
+        try {
+            while (backlog.awaitWork()) {
+                sendFrame();
+            }
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void sendFrame() {
+        wire.lock();
+        try {
+            WebSocketClientConnection open = connection;
+            if (open == null) {
+                backlog.clearControl();
+                return;
+            }
+            try {
+                backlog.take(open, taken, dropped);
+                open.sendControls();
+                sendTaken(open);
+            } catch (IOException failed) {
+                drop(open);
+            } catch (RuntimeException | Error unexpected) {
+                LOG.log(System.Logger.Level.ERROR, "sending a frame failed", unexpected);
+                drop(open);
+            } finally {
+                backlog.requeue(taken).forEach(this::failClosed);
+                taken.clear();
+            }
+        } finally {
+            wire.unlock();
+        }
+        dropped.forEach(this::dropped);
+        dropped.clear();
+    }
+
+    private void sendTaken(WebSocketClientConnection open) throws IOException {
+        if (taken.isEmpty()) {
+            return;
+        }
+        boolean numbered = false;
+        for (OutboundClientCall each : taken) {
+            numbered |= each.number != 0;
+        }
+        begin(numbered);
+        int added = 0;
+        while (added < taken.size() && append(open, taken.get(added))) {
+            added++;
+        }
+        taken.subList(0, added).clear();
+        if (added > 0) {
+            open.send(frame);
+        }
+    }
+
+    /** Starts to use a new connection. Calls that have to be repeated are already in the backlog. */
+    synchronized void use(WebSocketClientConnection next) {
+        connection = next;
+        backlog.connected(true);
+    }
+
+    @Nullable
+    WebSocketClientConnection connection() {
+        return connection;
+    }
+
+    /** Sets the reason why there is no connection, for the errors of calls that time out. */
+    void setDisconnectReason(String why) {
+        disconnectReason = why;
+        backlog.failedToConnect();
+    }
+
+    /** The connection is lost: calls in flight are sent again if that is safe. */
+    void lost(WebSocketClientConnection gone, int code, String reason) {
+        drop(gone);
+        setDisconnectReason(reason);
+        backlog.bound(gone).forEach(each -> fail(each, lostBefore(reason)));
+        List<OutboundClientCall> repeated = new ArrayList<>();
+        List<OutboundClientCall> all = gone.inFlight.close();
+        int largest = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
+        long now = System.nanoTime();
+        for (OutboundClientCall flight : all) {
+            if (flight.call.isDone()) {
+                session.done(flight.number);
+            } else if (code == CLOSED_BY_HOOK && !flight.repeated) {
+                // The server has executed nothing on this connection.
+                fail(flight, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
+            } else if (flight.call.command().retry() == Command.Retry.NEVER) {
+                fail(flight, SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
+            } else if (code == CLOSED_TOO_LARGE && flight.bytes > FRAME_BYTES && flight.bytes == largest) {
+                // Sending this call again would close the next connection too.
+                fail(flight, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
+            } else {
+                flight.repeated = true;
+                if (flight.isOver(now)) {
+                    overdue(flight);
+                } else {
+                    repeated.add(flight);
+                }
+            }
+        }
+        backlog.requeue(repeated).forEach(this::failClosed);
+    }
+
+    private static SynapClientException lostBefore(String reason) {
+        return SynapClientException.unsent(ClientFault.CONNECTION_LOST, "connection lost: " + reason);
+    }
+
+    private void dropped(OutboundClientCall flight) {
+        fail(flight, lostBefore("the call belongs to an earlier connection"));
+    }
+
+    void answered(OutboundClientCall flight) {
+        session.done(flight.number);
+        backlog.moved();
+    }
+
+    /** A control frame must be sent. */
+    void requestControl() {
+        backlog.requestControl();
+    }
+
+    /** Fails the calls that were never sent. */
+    void failUnsent(SynapClientException reason) {
+        List<OutboundClientCall> unsent = backlog.unsent();
+        // As in failOverdue, the application's code must not block this thread.
+        var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
+    }
+
+    /** Fails calls whose deadline has passed. */
+    void failOverdue(long now) {
+        List<OutboundClientCall> late = new ArrayList<>(backlog.overdue(now));
+        WebSocketClientConnection open = connection;
+        if (open != null) {
+            late.addAll(open.inFlight.overdue(now));
+        }
+        if (!late.isEmpty()) {
+            // Completing a call runs the application's code, which must not block the timer.
+            var _ = Thread.ofVirtual().name("synap-client-late").start(() -> late.forEach(this::overdue));
+        }
+        backlog.moved();
+    }
+
+    private void overdue(OutboundClientCall flight) {
+        fail(flight, flight.call.isDone() ? SynapClientException.of(ClientFault.DEADLINE_PASSED) : tooLate(flight));
+    }
+
+    private SynapClientException tooLate(OutboundClientCall flight) {
+        if (!flight.wasSent()) {
+            return connection == null
+                    ? notConnected()
+                    : SynapClientException.unsent(
+                            ClientFault.DEADLINE_PASSED, "the deadline passed while the call waited to be sent");
+        }
+        return flight.call.command().retry() == Command.Retry.FREELY
+                ? SynapClientException.repeatable(ClientFault.DEADLINE_PASSED, ClientFault.DEADLINE_PASSED.message())
+                : SynapClientException.of(ClientFault.DEADLINE_PASSED);
+    }
+
+    /** The error for a missing connection, with the reason. */
+    SynapClientException notConnected() {
+        String why = disconnectReason;
+        String message = ClientFault.NOT_CONNECTED.message() + (why.isEmpty() ? "" : "; " + why);
+        return SynapClientException.of(ClientFault.NOT_CONNECTED, message, null);
+    }
+
+    private void fail(OutboundClientCall flight, SynapClientException reason) {
+        session.done(flight.number);
+        flight.call.failed(reason);
+    }
+
+    private void failClosed(OutboundClientCall flight) {
+        boolean undecided = flight.wasSent() && flight.call.command().retry() != Command.Retry.FREELY;
+        fail(
+                flight,
+                undecided
+                        ? SynapClientException.undecided(
+                                ClientFault.CLIENT_CLOSED, "the client was closed before the answer came")
+                        : SynapClientException.of(ClientFault.CLIENT_CLOSED));
+    }
+
+    /** Accepts no more calls; those already accepted are still sent. */
+    void refuseCalls() {
+        finishing = true;
+    }
+
+    /**
+     * Waits for the accepted calls, except calls that may wait at the server. This polls, because closing is rare and
+     * answers should not be slowed down by signalling.
+     */
+    void awaitCalls(Duration most) {
+        long end = System.nanoTime() + most.toNanos();
+        while (isBusy()
+                && end - System.nanoTime() > 0
+                && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(this, FINISH_LOOK_NANOS);
+        }
+    }
+
+    private boolean isBusy() {
+        if (!wire.tryLock()) {
+            // Calls that are moving from the backlog into a frame are in neither.
+            return true;
+        }
+        try {
+            WebSocketClientConnection open = connection;
+            return backlog.isBusy() || (open != null && open.inFlight.isBusy());
+        } finally {
+            wire.unlock();
+        }
+    }
+
+    /** Fails all calls, and sends a close frame if possible. */
+    void close() {
+        backlog.close().forEach(this::failClosed);
+        WebSocketClientConnection open = connection;
+        if (open != null) {
+            open.inFlight.close().forEach(this::failClosed);
+            sendCloseFrame(open, 1000);
+        }
+    }
+
+    /** Sends a close frame, unless another thread is blocked while writing. */
+    void sendCloseFrame(WebSocketClientConnection open, int code) {
+        try {
+            if (wire.tryLock(FAREWELL_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+                try {
+                    open.sendClose(code);
+                } finally {
+                    wire.unlock();
+                }
+            }
+        } catch (IOException gone) {
+            LOG.log(System.Logger.Level.DEBUG, "the close frame could not be sent", gone);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package io.synap.client.websocket;
+
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.wire.BadFrameException;
+import io.synap.client.wire.Frames;
+import io.synap.client.wire.WireEvent;
+import io.synap.client.wire.WireValue;
+import io.synap.client.wire.WireWriter;
+import io.synap.protocol.error.ErrorCode;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.net.URI;
+import java.security.SecureRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One WebSocket connection. One thread reads, only the thread that holds the wire lock writes, and any thread may abort
+ * the connection.
+ */
+final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frames.Receiver {
+    /** Is notified by the connection, on the thread that reads. */
+    interface Owner {
+        /** The call was answered and is no longer in flight; it is completed next. */
+        void answered(OutboundClientCall flight);
+
+        void event(WireEvent event);
+
+        /** A ping must be answered. */
+        void pinged();
+
+        /** Whether there is another server to try if this one takes no writes. */
+        default boolean hasAlternative() {
+            return false;
+        }
+    }
+
+    private static final System.Logger LOG = System.getLogger(WebSocketClientConnection.class.getName());
+    /** This much fits into the system's socket buffers, so a caller can write it without blocking. */
+    private static final int UNANSWERED_BYTES_MAX = 16 * 1024;
+
+    final InFlightClientCalls inFlight;
+    private final Owner owner;
+    private final Socket plain;
+    private final WebSocketFrameInput input;
+    private final WebSocketFrameOutput output;
+    private final Socket socket;
+    private boolean refusesWrites;
+
+    private volatile long heardNanos = System.nanoTime();
+    /**
+     * Bytes written since something was received. The writer adds, the reader resets, and a lost update does no harm.
+     */
+    private volatile int unansweredBytes;
+
+    /** Guarded by the wire lock. */
+    private boolean closeSent;
+
+    private volatile byte @Nullable [] ping;
+    private volatile boolean pingDue;
+
+    /**
+     * @param plain the socket to close in order to end the connection
+     * @param secured the socket to read and write: the same one, or TLS on top of it
+     */
+    WebSocketClientConnection(Owner owner, int inFlightMax, Socket plain, Socket secured, SecureRandom random)
+            throws IOException {
+        this.owner = owner;
+        this.inFlight = new InFlightClientCalls(inFlightMax);
+        this.plain = plain;
+        this.socket = secured;
+        this.input = new WebSocketFrameInput(secured.getInputStream(), this);
+        this.output = new WebSocketFrameOutput(secured.getOutputStream(), random);
+    }
+
+    void performHandshake(URI endpoint, String authorization, SecureRandom random) throws IOException {
+        WebSocketClientHandshake.perform(endpoint, authorization, socket.getOutputStream(), input, random);
+    }
+
+    /**
+     * Reads until the server closes the connection.
+     *
+     * @throws IOException if the connection is lost in another way
+     */
+    WebSocketFrameInput.Closing readAll() throws IOException {
+        return input.readAll();
+    }
+
+    @Override
+    public void heard() {
+        heardNanos = System.nanoTime();
+        unansweredBytes = 0;
+    }
+
+    @Override
+    public void message(byte[] bytes, int from, int to) throws ProtocolException {
+        try {
+            Frames.read(bytes, from, to, this);
+        } catch (BadFrameException wrong) {
+            ProtocolException broken = new ProtocolException(String.valueOf(wrong.getMessage()));
+            broken.initCause(wrong);
+            throw broken;
+        }
+        if (refusesWrites) {
+            throw new ProtocolException("it is a replica and takes no writes, so the next endpoint is tried");
+        }
+    }
+
+    @Override
+    public void ping(byte[] content) {
+        ping = content;
+        owner.pinged();
+    }
+
+    @Override
+    public void answer(long id, WireValue payload) {
+        OutboundClientCall flight = inFlight.remove(id);
+        if (flight == null) {
+            return; // It arrived after the deadline.
+        }
+        owner.answered(flight);
+        try {
+            flight.call.answered(payload);
+        } catch (Throwable escaped) {
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    "the answer to " + flight.call.command() + " could not be processed",
+                    escaped);
+            flight.call.failed(
+                    SynapClientException.of(ClientFault.CODEC_FAILED, String.valueOf(escaped.getMessage()), escaped));
+        }
+    }
+
+    /** Whether it ended because the server takes no writes. Confined to the reading thread. */
+    boolean refusesWrites() {
+        return refusesWrites;
+    }
+
+    @Override
+    public void failure(long id, SynapClientException reason) {
+        if (reason.code().equals(ErrorCode.READ_ONLY.name()) && owner.hasAlternative()) {
+            refusesWrites = true;
+            if (inFlight.isRepeatable(id)) {
+                // It stays in flight, so it is sent to the next server.
+                return;
+            }
+        }
+        OutboundClientCall flight = inFlight.remove(id);
+        if (flight != null) {
+            owner.answered(flight);
+            flight.call.failed(isOpen(flight, reason) ? undecided(reason) : reason);
+        } else if (id == 0) {
+            throw new BadFrameException("the server refused a frame: " + reason.getMessage());
+        }
+    }
+
+    /** Whether only the repeated call was refused, so the first attempt may have been executed. */
+    private static boolean isOpen(OutboundClientCall flight, SynapClientException reason) {
+        return flight.repeated && flight.isNumbered() && reason.kind() == ErrorCode.Kind.UNAVAILABLE;
+    }
+
+    private static SynapClientException undecided(SynapClientException reason) {
+        return SynapClientException.of(
+                ClientFault.CONNECTION_LOST, "the repeated call was refused: " + reason.getMessage(), reason);
+    }
+
+    @Override
+    public void event(WireEvent event) {
+        owner.event(event);
+    }
+
+    /** Sends a message. Its content starts after the space for the frame's head. */
+    void send(WireWriter frame) throws IOException {
+        int before = unansweredBytes;
+        unansweredBytes = before + frame.size();
+        output.message(frame.array(), frame.size());
+    }
+
+    /** Sends pings and answers to pings that are due. */
+    void sendControls() throws IOException {
+        byte[] asked = ping;
+        if (asked != null) {
+            ping = null;
+            output.pong(asked);
+        }
+        if (pingDue) {
+            pingDue = false;
+            output.ping();
+        }
+    }
+
+    void sendClose(int code) throws IOException {
+        if (!closeSent) {
+            closeSent = true;
+            output.close(code, "");
+        }
+    }
+
+    /** Adds a ping to the next control frames. */
+    void requestPing() {
+        pingDue = true;
+    }
+
+    /** Whether this much can be written without blocking, and there is no reason to combine it with more calls. */
+    boolean isQuiet(int callsMax, int bytes) {
+        return inFlight.count() <= callsMax && unansweredBytes + bytes <= UNANSWERED_BYTES_MAX;
+    }
+
+    /** When something was last received, by {@link System#nanoTime}. */
+    long aliveNanos() {
+        long progress = output.progressNanos();
+        long heard = heardNanos;
+        return progress - heard > 0 ? progress : heard;
+    }
+
+    /** Closes the connection at once: threads that read or write get an error. */
+    void abort() {
+        try {
+            // Closing TLS in an orderly way could block behind a writer that waits for the server.
+            plain.close();
+        } catch (IOException ignored) {
+            // The connection is no longer needed, even if closing it fails.
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package io.synap.engine;
+
+import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.kv.KeySpace;
+import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.kv.ValuePatch;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.CollectionOperationWriter;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+
+/** Puts the items of an image into an empty shard. Confined to the shard's lock. */
+final class ShardImageLoader {
+    /** The family that restores items of a type. */
+    @FunctionalInterface
+    interface Families {
+        DataTypeStore apply(byte type);
+    }
+
+    private static final int VERSION_BYTES = 8;
+
+    private final int index;
+    private final ShardDatabases databases;
+    private final Families families;
+    private final ShardMigrationState moves;
+    private final ValuePatch restored = new ValuePatch();
+
+    ShardImageLoader(int index, ShardDatabases databases, Families families, ShardMigrationState moves) {
+        this.moves = moves;
+        this.index = index;
+        this.databases = databases;
+        this.families = families;
+    }
+
+    /**
+     * Adds complete items; the time is that of the shard.
+     *
+     * @param moved whether they are from another group, whose records and placement stay there
+     */
+    void items(long address, long length, long time, boolean moved) {
+        long at = address;
+        long end = address + length;
+        while (at < end) {
+            long operation = at + VERSION_BYTES;
+            check(end - operation >= EncodedOperation.HEADER_BYTES, "an item is truncated");
+            int flags = EncodedOperation.flags(operation);
+            int valueLength = EncodedOperation.valueLength(operation);
+            long bytes =
+                    EncodedOperation.prefixLength(flags) + (long) EncodedOperation.keyLength(operation) + valueLength;
+            check(valueLength >= 0 && bytes <= end - operation, "an item is truncated");
+            check(EncodedOperation.database(operation) < EncodedOperation.DATABASES, "a database is out of range");
+            byte type = EncodedOperation.type(operation);
+            if (type == OperationType.SET || type == OperationType.PACKED_ITEM || type == OperationType.TREE_ITEM) {
+                check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
+                key(RawMemory.getLong(at), operation, time);
+            } else if (OperationType.isOfMoves(type)) {
+                check(OperationType.isImageItem(type), "an item has the unknown type " + type);
+                if (!moved) {
+                    moves.restore(operation);
+                }
+            } else if (!moved || !OperationType.isOfRecords(type)) {
+                other(operation, (int) bytes);
+            }
+            at = operation + bytes;
+        }
+    }
+
+    private void key(long version, long operation, long time) {
+        long key = EncodedOperation.key(operation);
+        int keyLength = EncodedOperation.keyLength(operation);
+        long deadline = EncodedOperation.deadline(operation);
+        boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
+        check(HashSlots.shardOf(key, keyLength) == index, "a key belongs to another shard");
+        check(version > 0 && version >>> 48 == 0, "a version is out of range");
+        check(!expires || deadline > 0, "a deadline is out of range");
+        KeySpace keys = databases.get(EncodedOperation.database(operation)).keys;
+        long hash = keys.table.hashOf(key, keyLength);
+        long slot = keys.table.slotOf(hash, key, keyLength);
+        byte type = EncodedOperation.type(operation);
+        if (type == OperationType.TREE_ITEM) {
+            boolean first = (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
+            check(
+                    first ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
+                    "the parts of a collection are not in order");
+            keys.collections().restorePart(operation, hash, slot, version, time);
+            return;
+        }
+        check(slot == 0, "a key occurs twice");
+        long value = EncodedOperation.value(operation);
+        int length = EncodedOperation.valueLength(operation);
+        ValuePatch content = type == OperationType.SET
+                ? restored.replacing(value, length)
+                : restored.collection(RawMemory.getUnsignedByte(value + length - 1), value, length - 1, false);
+        var _ = keys.store(hash, 0, key, keyLength, version, deadline, content, time);
+    }
+
+    private void other(long item, int length) {
+        byte type = EncodedOperation.type(item);
+        check(OperationType.isImageItem(type), "an item has the unknown type " + type);
+        // A session is stored in every shard where it executed something.
+        check(
+                type == OperationType.SESSION_ITEM
+                        || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,
+                "a name belongs to another shard");
+        families.apply(type).restore(item, length);
+    }
+
+    private void check(boolean holds, String complaint) {
+        if (!holds) {
+            throw new IllegalStateException("image of shard " + index + ": " + complaint);
+        }
+    }
+}

@@ -1,8 +1,0 @@
-package io.synap.engine.kv;
-
-/** Receives the entries of a scan. It runs under the shard's lock. */
-@FunctionalInterface
-public interface EntryVisitor {
-    /** The entry, see {@link KeyValueEntry}; valid during the call. */
-    void entry(long entry);
-}

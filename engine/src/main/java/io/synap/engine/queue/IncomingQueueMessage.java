@@ -1,0 +1,77 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.SizeClasses;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.QueueOperationCodec;
+import io.synap.protocol.operation.QueueSetting;
+
+/** A message in a PUBLISH operation. Confined to its shard's lock; reused. */
+final class IncomingQueueMessage {
+    private int flags;
+    private int priority;
+    private long ttlMillis;
+    long delayMillis;
+    int maxDeliveries;
+    long dedupId;
+    int dedupIdLength;
+    long orderingKey;
+    int orderingKeyLength;
+    long headers;
+    int headersLength;
+    long payload;
+    int payloadLength;
+
+    /** Reads the next message of an operation. */
+    void read(OperationBodyReader body) {
+        flags = body.getByte();
+        priority = has(QueueOperationCodec.HAS_PRIORITY) ? body.getByte() : 0;
+        delayMillis = has(QueueOperationCodec.HAS_DELAY) ? body.getLong() : 0;
+        ttlMillis = has(QueueOperationCodec.HAS_TTL) ? body.getLong() : 0;
+        maxDeliveries = has(QueueOperationCodec.HAS_MAX_DELIVERIES) ? body.getInt() : 0;
+        dedupId = has(QueueOperationCodec.HAS_DEDUP_ID) ? body.bytes() : 0;
+        dedupIdLength = dedupId == 0 ? 0 : body.bytesLength();
+        orderingKey = has(QueueOperationCodec.HAS_ORDERING_KEY) ? body.bytes() : 0;
+        orderingKeyLength = orderingKey == 0 ? 0 : body.bytesLength();
+        headers = has(QueueOperationCodec.HAS_HEADERS) ? body.bytes() : 0;
+        headersLength = headers == 0 ? 0 : body.bytesLength();
+        payload = body.bytes();
+        payloadLength = body.bytesLength();
+    }
+
+    /** Whether the queue drops messages by {@link QueueOperationCodec#DROPS_BY_ID}. */
+    boolean dropsById() {
+        return has(QueueOperationCodec.DROPS_BY_ID);
+    }
+
+    private boolean has(int flag) {
+        return (flags & flag) != 0;
+    }
+
+    int priority(Queue queue) {
+        return has(QueueOperationCodec.HAS_PRIORITY) ? priority : (int) queue.setting(QueueSetting.DEFAULT_PRIORITY);
+    }
+
+    /** 0 for no limit. */
+    long ttlMillis(Queue queue) {
+        return has(QueueOperationCodec.HAS_TTL) ? ttlMillis : queue.setting(QueueSetting.MESSAGE_TTL_MILLIS);
+    }
+
+    boolean isLarge() {
+        return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
+    }
+
+    /** The size of its block. */
+    int blockBytes(Queue queue) {
+        return QueueMessageBlock.HEADER_BYTES
+                + (ttlMillis(queue) > 0 ? 8 : 0)
+                + (orderingKeyLength > 0 ? 2 + orderingKeyLength : 0)
+                + (headersLength > 0 ? 4 + headersLength : 0)
+                + (isLarge() ? 8 : payloadLength);
+    }
+
+    /** Its future logical size, see {@link QueueMessageBlock#bytes}. */
+    long bytes(Queue queue) {
+        return SizeClasses.blockBytes(blockBytes(queue)) + (isLarge() ? LargeValueAllocator.bytes(payloadLength) : 0);
+    }
+}

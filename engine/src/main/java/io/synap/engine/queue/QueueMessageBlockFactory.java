@@ -1,0 +1,118 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.protocol.memory.RawMemory;
+
+/** Creates the blocks of messages. Stateless. */
+final class QueueMessageBlockFactory {
+    private QueueMessageBlockFactory() {}
+
+    /** A block for a message that is about to be published; its state is not set yet. */
+    static long create(QueueMemory memory, IncomingQueueMessage newMessage, Queue queue, long id, long now) {
+        boolean large = newMessage.isLarge();
+        long ttl = newMessage.ttlMillis(queue);
+        int flags = (ttl > 0 ? QueueMessageBlock.HAS_TTL : 0)
+                | (newMessage.orderingKeyLength > 0 ? QueueMessageBlock.HAS_KEY : 0)
+                | (newMessage.headersLength > 0 ? QueueMessageBlock.HAS_HEADERS : 0)
+                | (large ? QueueMessageBlock.LARGE : 0);
+        long message = memory.messages.allocate(newMessage.blockBytes(queue));
+        QueueMessageBlock.putHeader(
+                message,
+                id,
+                queue.number,
+                now,
+                newMessage.maxDeliveries,
+                newMessage.payloadLength,
+                QueueMessageBlock.kind(newMessage.priority(queue), flags));
+        long at = message + QueueMessageBlock.HEADER_BYTES;
+        if (ttl > 0) {
+            RawMemory.putLong(at, now + ttl);
+            at += 8;
+        }
+        if (newMessage.orderingKeyLength > 0) {
+            RawMemory.putShort(at, (short) newMessage.orderingKeyLength);
+            RawMemory.copy(newMessage.orderingKey, at + 2, newMessage.orderingKeyLength);
+            at += 2 + newMessage.orderingKeyLength;
+        }
+        if (newMessage.headersLength > 0) {
+            RawMemory.putInt(at, newMessage.headersLength);
+            RawMemory.copy(newMessage.headers, at + 4, newMessage.headersLength);
+            at += 4 + newMessage.headersLength;
+        }
+        if (large) {
+            RawMemory.putLong(at, largePayload(memory, newMessage.payload, newMessage.payloadLength));
+        } else {
+            RawMemory.copy(newMessage.payload, at, newMessage.payloadLength);
+        }
+        return message;
+    }
+
+    static long largePayload(QueueMemory memory, long payload, int length) {
+        long pieces = memory.largePayloads.create(length);
+        LargeValueAllocator.write(pieces, 0, length, payload);
+        return pieces;
+    }
+
+    /** A copy of a block. */
+    static long copied(QueueMemory memory, long message) {
+        int length = QueueMessageBlock.length(message);
+        long copy = memory.messages.allocate(length);
+        RawMemory.copy(message, copy, length);
+        return copy;
+    }
+
+    /** Gives a copied message its own copy of a large payload. */
+    static void ownPayload(QueueMemory memory, long message) {
+        int length = QueueMessageBlock.payloadLength(message);
+        long pieces = memory.largePayloads.create(length);
+        LargeValueAllocator.copyBetween(QueueMessageBlock.pieces(message), pieces, length);
+        RawMemory.putLong(QueueMessageBlock.payload(message), pieces);
+    }
+
+    /**
+     * A copy of a message with one more event in its history; the old block stays.
+     *
+     * @param errorLength the length of the new error; 0 to keep the old one
+     * @param reason why it becomes a dead letter; 0 if it does not
+     */
+    static long withEvent(
+            QueueMemory memory,
+            long message,
+            DeliveryHistoryEventType event,
+            long error,
+            int errorLength,
+            int reason,
+            long now) {
+        boolean had = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
+        long old = QueueMessageBlock.historyAt(message);
+        int oldBytes = had ? DeliveryHistory.bytes(old) : 0;
+        int events = Math.min(DeliveryHistory.EVENTS_MAX, (had ? DeliveryHistory.events(old) : 0) + 1);
+        int oldErrorLength = had ? DeliveryHistory.errorLength(old) : 0;
+        int newErrorLength = errorLength > 0 ? ErrorTextTruncator.keptBytes(error, errorLength) : oldErrorLength;
+        int newBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;
+        int headLength = (int) (old - message);
+        int tailLength = QueueMessageBlock.length(message) - headLength - oldBytes;
+        long copy = memory.messages.allocate(headLength + newBytes + tailLength);
+        RawMemory.copy(message, copy, headLength);
+        QueueMessageBlock.set(copy, QueueMessageBlock.HAS_HISTORY, true);
+        long history = copy + headLength;
+        if (had) {
+            RawMemory.copy(old, history, oldBytes - (errorLength > 0 ? oldErrorLength : 0));
+        } else {
+            DeliveryHistory.clear(history);
+        }
+        if (errorLength > 0) {
+            DeliveryHistory.forgetError(history);
+        }
+        DeliveryHistory.add(history, event, now, QueueMessageBlock.deliveriesTotal(message));
+        if (errorLength > 0) {
+            DeliveryHistory.putError(history, error, newErrorLength);
+        }
+        if (reason != 0) {
+            DeliveryHistory.putDeath(history, reason, now);
+        }
+        RawMemory.copy(old + oldBytes, history + newBytes, tailLength);
+        return copy;
+    }
+}

@@ -1,0 +1,115 @@
+package io.synap.engine.queue;
+
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.index.PagedIndex;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationType;
+
+/**
+ * Writes the messages of a queue as items of an image: the unchanged block, with a large payload instead of its
+ * address. Confined to its shard's lock.
+ */
+final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
+    private final byte[] queue;
+    private final QueueMemory memory;
+
+    QueueMessageImageCodec(byte[] queue, QueueMemory memory) {
+        this.queue = queue;
+        this.memory = memory;
+    }
+
+    @Override
+    public long imageBytes(long message) {
+        return ShardImageBuffer.itemBytes(0, queue.length, QueueMessageBlock.length(message));
+    }
+
+    @Override
+    public long pageBytes() {
+        return 0;
+    }
+
+    @Override
+    public void write(PagedIndex.Page page, ShardImageBuffer target) {
+        for (int slot = 0; slot < PagedIndex.PAGE_SLOTS; slot++) {
+            long message = page.block(slot);
+            if (message != 0) {
+                write(message, target);
+            }
+        }
+    }
+
+    private void write(long message, ShardImageBuffer target) {
+        boolean large = QueueMessageBlock.isLarge(message);
+        int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
+        long at = target.begin(
+                QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queue.length, 0, 0, 0);
+        RawMemory.copy(queue, 0, at, queue.length);
+        long copy = at + queue.length;
+        RawMemory.copy(message, copy, length);
+        if (QueueMessageBlock.state(message) == QueueMessageState.READY
+                && !QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
+            // The links between messages are not a part of the state.
+            QueueMessageBlock.set(copy, QueueMessageBlock.RETURNED, false);
+            QueueMessageBlock.setFirst(copy, 0);
+            QueueMessageBlock.setSecond(copy, 0);
+        }
+        if (large) {
+            target.endWithLarge(copy + length, memory.largePayloads, QueueMessageBlock.pieces(message));
+        } else {
+            target.end(copy + length);
+        }
+    }
+
+    /** Creates a message from an item. */
+    static long restore(QueueMemory memory, long item) {
+        long source = EncodedOperation.value(item);
+        int length = EncodedOperation.valueLength(item);
+        int head = headLength(source, length);
+        int payloadLength = QueueMessageBlock.payloadLength(source);
+        check(payloadLength == length - head);
+        boolean large = QueueMessageBlock.isLarge(source);
+        check(large == payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX);
+        long message = memory.messages.allocate(head + (large ? 8 : payloadLength));
+        RawMemory.copy(source, message, head);
+        if (large) {
+            RawMemory.putLong(
+                    message + head, QueueMessageBlockFactory.largePayload(memory, source + head, payloadLength));
+        } else {
+            RawMemory.copy(source + head, message + head, payloadLength);
+        }
+        return message;
+    }
+
+    /** The length of everything before the payload; it reads nothing after the given length. */
+    private static int headLength(long source, int length) {
+        check(length >= QueueMessageBlock.HEADER_BYTES);
+        check((RawMemory.getByte(source + 26) & 0xf) < QueueMessageState.COUNT);
+        check(QueueMessageBlock.priority(source) < ReadyMessages.PRIORITIES);
+        OperationBodyReader body = new OperationBodyReader()
+                .of(source + QueueMessageBlock.HEADER_BYTES, length - QueueMessageBlock.HEADER_BYTES);
+        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_TTL)) {
+            var _ = body.getLong();
+        }
+        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_KEY)) {
+            var _ = body.shortBytes();
+        }
+        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_HEADERS)) {
+            var _ = body.bytes();
+        }
+        int head = (int) (body.position() - source);
+        if (QueueMessageBlock.has(source, QueueMessageBlock.HAS_HISTORY)) {
+            check(length - head >= DeliveryHistory.HEADER_BYTES);
+            head += DeliveryHistory.bytes(source + head);
+        }
+        check(length >= head);
+        return head;
+    }
+
+    private static void check(boolean holds) {
+        if (!holds) {
+            throw new IllegalStateException("a message of an image is malformed");
+        }
+    }
+}

@@ -1,8 +1,0 @@
-package io.synap.engine.stream;
-
-/** Receives events of several rooms. It runs under their shard's lock. */
-@FunctionalInterface
-public interface EventSink {
-    /** An event, see {@link StoredStreamEvent}; valid during the call. */
-    void event(StreamRoom room, long event);
-}

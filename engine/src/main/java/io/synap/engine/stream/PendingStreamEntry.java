@@ -1,0 +1,181 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.retry.DeliveryFailureHistory;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.DeathReason;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pending event of a shared group, or a dead letter. Stateless flyweight over the address of a block, which is valid
+ * under the shard's lock and until the next change.
+ *
+ * <pre>
+ *  0  i32  number of the group
+ *  4  i32  slot of its consumer; 0 for none
+ *  8  i64  offset
+ * 16  i64  id, milliseconds
+ * 24  i64  id, number
+ * 32  i64  time of the last delivery
+ * 40  i64  end of its lease or delay, 0 for never; for a dead letter, time of its death
+ * 48  i64  number of its last delivery, 0 for none
+ * 56  i64  time of the first delivery
+ * 64  i64  address of its {@link DeliveryFailureHistory}, 0 for none
+ * 72  i32  number of deliveries
+ * 76  u8   state
+ * 77  u8   reason of its death, the code of a {@link DeathReason}
+ * 78  u16  the redrive that made it available again, 0 for none
+ * </pre>
+ */
+public final class PendingStreamEntry {
+    static final int BYTES = 80;
+
+    /** It is leased to a consumer. */
+    static final int HELD = 1;
+    /** It is delivered with the next read. */
+    static final int AVAILABLE = 2;
+    /** It becomes available after a delay. */
+    static final int DELAYED = 3;
+
+    static final int DEAD = 4;
+
+    private static final int COUNT_OFFSET = 72;
+
+    private PendingStreamEntry() {}
+
+    /** Its position in the room. */
+    public static long offset(long pending) {
+        return RawMemory.getLong(pending + 8);
+    }
+
+    /** The milliseconds of the event's id, unsigned. */
+    public static long idMillis(long pending) {
+        return RawMemory.getLong(pending + 16);
+    }
+
+    /** The sequence number of the event's id, unsigned. */
+    public static long idNumber(long pending) {
+        return RawMemory.getLong(pending + 24);
+    }
+
+    /** When it was last delivered, in milliseconds since 1970. */
+    public static long deliveredAt(long pending) {
+        return RawMemory.getLong(pending + 32);
+    }
+
+    /** When it was first delivered, in milliseconds since 1970. */
+    public static long firstDeliveredAt(long pending) {
+        return RawMemory.getLong(pending + 56);
+    }
+
+    /** When its lease ends or it becomes available, in milliseconds since 1970; 0 for never. */
+    public static long deadline(long pending) {
+        return RawMemory.getLong(pending + 40);
+    }
+
+    /** When it became a dead letter, in milliseconds since 1970. */
+    public static long diedAt(long pending) {
+        return RawMemory.getLong(pending + 40);
+    }
+
+    /** The number of the last delivery, which a receipt contains. */
+    public static long deliveryNumber(long pending) {
+        return RawMemory.getLong(pending + 48);
+    }
+
+    /** The number of deliveries since it was last redriven. */
+    public static int deliveries(long pending) {
+        return RawMemory.getInt(pending + COUNT_OFFSET);
+    }
+
+    /** Whether it is delivered with the next read. */
+    public static boolean isAvailable(long pending) {
+        return state(pending) == AVAILABLE;
+    }
+
+    /** Whether it is delayed until {@link #deadline}. */
+    public static boolean isDelayed(long pending) {
+        return state(pending) == DELAYED;
+    }
+
+    /** Why it became a dead letter; null if it is not one. */
+    public static @Nullable DeathReason reason(long pending) {
+        return DeathReason.ofCode(reasonCode(pending));
+    }
+
+    static int reasonCode(long pending) {
+        return RawMemory.getUnsignedByte(pending + 77);
+    }
+
+    static int group(long pending) {
+        return RawMemory.getInt(pending);
+    }
+
+    static int slot(long pending) {
+        return RawMemory.getInt(pending + 4);
+    }
+
+    static int state(long pending) {
+        return RawMemory.getUnsignedByte(pending + 76);
+    }
+
+    static int redrive(long pending) {
+        return RawMemory.getUnsignedShort(pending + 78);
+    }
+
+    static long failures(long pending) {
+        return RawMemory.getLong(pending + 64);
+    }
+
+    static int compareId(long pending, long millis, long number) {
+        int byMillis = Long.compareUnsigned(idMillis(pending), millis);
+        return byMillis != 0 ? byMillis : Long.compareUnsigned(idNumber(pending), number);
+    }
+
+    static void create(long block, int group, long offset, long millis, long number) {
+        RawMemory.fill(block, BYTES, (byte) 0);
+        RawMemory.putInt(block, group);
+        RawMemory.putLong(block + 8, offset);
+        RawMemory.putLong(block + 16, millis);
+        RawMemory.putLong(block + 24, number);
+    }
+
+    static void setSlot(long block, int slot) {
+        RawMemory.putInt(block + 4, slot);
+    }
+
+    static void setDeliveredAt(long block, long millis) {
+        RawMemory.putLong(block + 32, millis);
+    }
+
+    static void setFirstDeliveredAt(long block, long millis) {
+        RawMemory.putLong(block + 56, millis);
+    }
+
+    static void setDeadline(long block, long millis) {
+        RawMemory.putLong(block + 40, millis);
+    }
+
+    static void setDeliveryNumber(long block, long deliveryNumber) {
+        RawMemory.putLong(block + 48, deliveryNumber);
+    }
+
+    static void setFailures(long block, long failures) {
+        RawMemory.putLong(block + 64, failures);
+    }
+
+    static void setDeliveries(long block, int deliveries) {
+        RawMemory.putInt(block + COUNT_OFFSET, deliveries);
+    }
+
+    static void setState(long block, int state) {
+        RawMemory.putByte(block + 76, (byte) state);
+    }
+
+    static void setReason(long block, int code) {
+        RawMemory.putByte(block + 77, (byte) code);
+    }
+
+    static void setRedrive(long block, int redrive) {
+        RawMemory.putShort(block + 78, (short) redrive);
+    }
+}

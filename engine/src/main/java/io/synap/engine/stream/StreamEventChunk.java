@@ -1,0 +1,387 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.memory.SizeClasses;
+import io.synap.engine.memory.SlabAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationType;
+
+/**
+ * Several hundred consecutive events of a room in one block. Confined to its shard's lock.
+ *
+ * <pre>
+ *  0  i64  the chunk's number in the shard, negated to distinguish it from an address
+ *  8  i64  offset of the first event ever added
+ * 16  i64  milliseconds of its id
+ * 24  events, see {@link StoredStreamEvent}
+ *     free space
+ *     for each event, from the block's end downwards: u16 its start
+ * </pre>
+ *
+ * <p>When an event is removed, its slot in the directory at the block's end is deleted. Its bytes stay until they are
+ * more than half of the block; then the block is written again. Whether a chunk accepts another event does not depend
+ * on this, so every copy has the same chunks.
+ */
+final class StreamEventChunk extends CopyOnWriteUnit {
+    static final int SLOT_BYTES = 2;
+    /** The logical size of a chunk in addition to its events, including free space from growing. */
+    static final int OVERHEAD_BYTES = 256;
+    /** The maximum number of events in a chunk, including removed ones. */
+    static final int EVENTS_MAX = 512;
+
+    private static final int HEADER_BYTES = 24;
+    private static final int BLOCK_BYTES_MIN = 192;
+    private static final int BLOCK_BYTES_MAX = 32_736;
+    private static final int FILLED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
+
+    final StreamRoom room;
+    final long baseOffset;
+    /** Whether its events were already removed from the room, see {@link RetainedDeadLetterEvents}. */
+    private final boolean kept;
+    /** Its number in the shard's table of chunks. */
+    int number;
+
+    long block;
+    private int capacity;
+    /** The used bytes from the start of the block. */
+    private int used;
+    /** The size of all events ever added, with their slots. */
+    private int filled;
+    /** The directory's slots from {@code first} to before {@code end} belong to existing events. */
+    private int first;
+
+    private int end;
+    /** The size of the existing events in the block. */
+    private int living;
+    /** The logical size of the existing events, see {@link StoredStreamEvent#bytes}. */
+    long bytes;
+
+    private boolean large;
+    /** The approximate size of an index item. Items are added in random order, so nodes are two thirds full. */
+    static final int INDEX_ITEM_BYTES = 42;
+
+    /** The existing events' item counts in the causation index and the key index. */
+    int causes;
+
+    int keyed;
+    /** Whether an event refers to data outside the chunk, or an index refers to an event. */
+    boolean entangled;
+    /** Whether it no longer belongs to its room. */
+    boolean dropped;
+
+    StreamEventChunk(StreamRoom room, long baseOffset, boolean kept) {
+        this.room = room;
+        this.baseOffset = baseOffset;
+        this.kept = kept;
+    }
+
+    static long baseOffset(long block) {
+        return RawMemory.getLong(block + 8);
+    }
+
+    static long baseMillis(long block) {
+        return RawMemory.getLong(block + 16);
+    }
+
+    /** The number of the chunk in a block; negative if the block is free. */
+    static long numberOf(long block) {
+        return -1 - RawMemory.getLong(block);
+    }
+
+    /** The number of existing events. */
+    int count() {
+        return end - first;
+    }
+
+    /** The logical size: its events, their items in indexes, and the chunk itself. */
+    long usedBytes() {
+        return OVERHEAD_BYTES + bytes + (long) INDEX_ITEM_BYTES * (causes + keyed);
+    }
+
+    /** The size of everything ever added. */
+    int filled() {
+        return filled;
+    }
+
+    /** An existing event by its index. */
+    long event(int at) {
+        return block + RawMemory.getUnsignedShort(slot(first + at));
+    }
+
+    long firstEvent() {
+        return event(0);
+    }
+
+    long lastEvent() {
+        return event(count() - 1);
+    }
+
+    /** The index of the first existing event whose offset is not below this one; {@link #count} if there is none. */
+    int ceiling(long offset) {
+        int low = 0;
+        int high = count();
+        // Usually no event is missing.
+        long guess = offset - baseOffset - first;
+        if (guess >= 0 && guess < high && StoredStreamEvent.offset(event((int) guess)) == offset) {
+            return (int) guess;
+        }
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (StoredStreamEvent.offset(event(middle)) < offset) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    /** The existing event with this offset; 0 if there is none. */
+    long find(long offset) {
+        int place = ceiling(offset);
+        if (place == count()) {
+            return 0;
+        }
+        long event = event(place);
+        return StoredStreamEvent.offset(event) == offset ? event : 0;
+    }
+
+    /** The index of the first existing event whose id is not below this one; {@link #count} if there is none. */
+    int ceilingOfId(long millis, long number) {
+        int low = 0;
+        int high = count();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (StoredStreamEvent.compareId(event(middle), millis, number) < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    /**
+     * The index of the first existing event that was not appended before this time; {@link #count} if there is none.
+     */
+    int ceilingOfTime(long time) {
+        int low = 0;
+        int high = count();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (StoredStreamEvent.time(event(middle)) < time) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    /** Whether an event of this length may be added. */
+    boolean canHold(int length, long offset, long millis) {
+        return !large
+                && filled + length + SLOT_BYTES <= FILLED_BYTES_MAX
+                && offset - baseOffset < EVENTS_MAX
+                && (millis - baseMillis(block)) >>> 32 == 0;
+    }
+
+    /** Allocates the block for a first event of this length. */
+    void open(SlabAllocator slab, long baseMillis, int length) {
+        allocate(slab, HEADER_BYTES + length + SLOT_BYTES);
+        RawMemory.putLong(block + 16, baseMillis);
+        used = HEADER_BYTES;
+    }
+
+    private void allocate(SlabAllocator slab, int bytes) {
+        capacity = SizeClasses.blockBytes(Math.max(BLOCK_BYTES_MIN, bytes));
+        block = slab.allocate(capacity);
+        RawMemory.putLong(block, -1L - number);
+        RawMemory.putLong(block + 8, baseOffset);
+    }
+
+    /**
+     * Reserves space for an event of this length and returns its address. The caller writes its length, flags, fields
+     * and id, then calls {@link #added}.
+     */
+    long reserve(SlabAllocator slab, int length, long offset, long millis) {
+        int needed = used + length + (end + 1) * SLOT_BYTES;
+        if (needed > capacity) {
+            resize(slab, Math.max(needed, Math.min(2 * capacity, BLOCK_BYTES_MAX)));
+        }
+        long event = block + used;
+        RawMemory.putShort(event, (short) used);
+        RawMemory.putShort(event + 2, (short) length);
+        RawMemory.putShort(event + 4, (short) (offset - baseOffset));
+        RawMemory.putInt(event + 8, (int) (millis - baseMillis(block)));
+        return event;
+    }
+
+    /** The content of an event from {@link #reserve} is written. */
+    void added(long event) {
+        int length = StoredStreamEvent.length(event);
+        RawMemory.putShort(slot(end), (short) used);
+        end++;
+        used += length;
+        filled += length + SLOT_BYTES;
+        living += length;
+        bytes += StoredStreamEvent.bytes(event);
+        large |= StoredStreamEvent.isLarge(event);
+        entangled |= StoredStreamEvent.has(
+                event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
+    }
+
+    /** No more events are added: frees unused space if there is much of it. */
+    void close(SlabAllocator slab) {
+        int needed = used + end * SLOT_BYTES;
+        if (8 * SizeClasses.blockBytes(needed) <= 7 * capacity) {
+            resize(slab, needed);
+        }
+    }
+
+    private void resize(SlabAllocator slab, int wanted) {
+        long before = block;
+        int capacityBefore = capacity;
+        long millis = baseMillis(before);
+        allocate(slab, wanted);
+        RawMemory.putLong(block + 16, millis);
+        RawMemory.copy(before + HEADER_BYTES, block + HEADER_BYTES, used - HEADER_BYTES);
+        int directory = end * SLOT_BYTES;
+        RawMemory.copy(before + capacityBefore - directory, block + capacity - directory, directory);
+        slab.free(before);
+    }
+
+    /** Removes an existing event by its index. Its references must already be released. */
+    void remove(SlabAllocator slab, int at) {
+        long event = event(at);
+        bytes -= StoredStreamEvent.bytes(event);
+        living -= StoredStreamEvent.length(event);
+        if (at == 0) {
+            first++;
+        } else {
+            // The later slots move up by one, towards the end of the block.
+            long from = slot(end - 1);
+            RawMemory.copy(from, from + SLOT_BYTES, (long) (end - 1 - (first + at)) * SLOT_BYTES);
+            end--;
+        }
+        if (count() > 0 && 2 * living < used - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
+            rewrite(slab);
+        }
+    }
+
+    /** Copies the existing events to a block of the right size. */
+    private void rewrite(SlabAllocator slab) {
+        long before = block;
+        int count = count();
+        int wanted = HEADER_BYTES + living + count * SLOT_BYTES;
+        int directory = first;
+        int capacityBefore = capacity;
+        long millis = baseMillis(before);
+        allocate(slab, wanted);
+        RawMemory.putLong(block + 16, millis);
+        long at = block + HEADER_BYTES;
+        for (int i = 0; i < count; i++) {
+            long event = before
+                    + RawMemory.getUnsignedShort(before + capacityBefore - (long) (directory + i + 1) * SLOT_BYTES);
+            int length = StoredStreamEvent.length(event);
+            RawMemory.copy(event, at, length);
+            StoredStreamEvent.moved(at, block);
+            RawMemory.putShort(slot(i), (short) (at - block));
+            at += length;
+        }
+        first = 0;
+        end = count;
+        used = (int) (at - block);
+        slab.free(before);
+    }
+
+    /** Moves the block unchanged; see {@link SlabAllocator#empty}. */
+    void move(SlabAllocator slab) {
+        long before = block;
+        block = slab.allocate(capacity);
+        RawMemory.copy(before, block, capacity);
+        slab.free(before);
+    }
+
+    private long slot(int at) {
+        return block + capacity - (long) (at + 1) * SLOT_BYTES;
+    }
+
+    @Override
+    protected long imageBytes() {
+        return room.itemBytes(32L + living);
+    }
+
+    /**
+     * Writes the item, see {@link OperationType#CHUNK_ITEM}: i64 base offset, negative for {@link RetainedDeadLetterEvents}, i64 its
+     * milliseconds, i32 filled, i32 number of events, then the events. The large value of a large event follows at the
+     * end, and the event's reference to it is 0.
+     */
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        long at = room.beginItem(target, OperationType.CHUNK_ITEM).position();
+        RawMemory.putLong(at, kept ? ~baseOffset : baseOffset);
+        RawMemory.putLong(at + 8, baseMillis(block));
+        RawMemory.putInt(at + 16, filled);
+        RawMemory.putInt(at + 20, count());
+        at += 24;
+        for (int i = 0; i < count(); i++) {
+            long event = event(i);
+            int length = StoredStreamEvent.length(event);
+            RawMemory.copy(event, at, length);
+            RawMemory.putShort(at, (short) 0);
+            at += length;
+        }
+        if (large) {
+            long pieces = StoredStreamEvent.pieces(firstEvent());
+            RawMemory.putLong(at - 8, 0);
+            target.endWithLarge(at, room.space().larges, pieces);
+        } else {
+            target.end(at);
+        }
+    }
+
+    /** Reads the format of {@link #writeTo}, starting after the base. */
+    void restore(SlabAllocator slab, LargeValueAllocator larges, long item, long itemEnd) {
+        int count = RawMemory.getInt(item + 4);
+        long at = item + 8;
+        for (int i = 0; i < count; i++) {
+            at = restoreEvent(slab, larges, at, itemEnd);
+        }
+        check(large ? count == 1 : at == itemEnd);
+        filled = RawMemory.getInt(item);
+        check(filled >= living + count * SLOT_BYTES && filled <= FILLED_BYTES_MAX);
+    }
+
+    private long restoreEvent(SlabAllocator slab, LargeValueAllocator larges, long from, long itemEnd) {
+        check(itemEnd - from >= StoredStreamEvent.HEADER_BYTES);
+        int length = StoredStreamEvent.length(from);
+        check(length >= StoredStreamEvent.headLength(StoredStreamEvent.flags(from))
+                && length <= itemEnd - from
+                && !large);
+        long offset = baseOffset + RawMemory.getUnsignedShort(from + 4);
+        check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
+        long millis = baseMillis(block) + (RawMemory.getInt(from + 8) & 0xffff_ffffL);
+        long event = reserve(slab, length, offset, millis);
+        int placed = RawMemory.getUnsignedShort(event);
+        RawMemory.copy(from, event, length);
+        RawMemory.putShort(event, (short) placed);
+        if (StoredStreamEvent.isLarge(event)) {
+            int largeLength = (int) (itemEnd - from - length);
+            check(largeLength > 0);
+            long pieces = larges.create(largeLength);
+            LargeValueAllocator.write(pieces, 0, largeLength, from + length);
+            RawMemory.putLong(StoredStreamEvent.fields(event), pieces);
+        }
+        added(event);
+        return from + length;
+    }
+
+    private void check(boolean holds) {
+        if (!holds) {
+            throw new IllegalStateException("image: a chunk of events is malformed");
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.synap.alerting.notification;
+
+import io.synap.client.codec.Codec;
+import io.synap.client.queue.BlockingQueues;
+import io.synap.client.queue.Delivery;
+import io.synap.client.queue.Nack;
+import io.synap.client.queue.QueueStats;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers the queue of one channel, one notification after the other. It has a virtual thread while the queue is not empty, so
+ * a slow receiver holds up no other. Thread-safe.
+ */
+final class NotificationWorker {
+    private static final Logger LOG = LoggerFactory.getLogger(NotificationWorker.class);
+    private static final Duration RECEIVE_WAIT = Duration.ofSeconds(5);
+
+    /**
+     * The end of an attempt.
+     *
+     * @param error null if the notification was delivered
+     */
+    record Attempt(long messageId, long timeMs, @Nullable String error) {}
+
+    private final LogProjectStore store;
+    private final NotificationSender sender;
+    private final String project;
+    private final String id;
+    private final BlockingQueues<byte[]> queues;
+    private final AlertCounters counters;
+
+    // Guarded by this.
+    private @Nullable Thread thread;
+    private boolean woken;
+    private boolean closed;
+    private @Nullable Attempt last;
+    private long waiting;
+    private long deadLetters;
+
+    NotificationWorker(
+            LogProjectStore store, AlertCounters counters, NotificationSender sender, String project, String id) {
+        this.counters = counters;
+        this.store = store;
+        this.sender = sender;
+        this.project = project;
+        this.id = id;
+        this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    /** Called after the queue has changed. */
+    synchronized void wake() {
+        woken = true;
+        if (thread == null && !closed) {
+            thread = Thread.ofVirtual().name("synap-logs-channel").start(this::run);
+        }
+    }
+
+    synchronized Optional<Attempt> last() {
+        return Optional.ofNullable(last);
+    }
+
+    /** Empty if no attempt with this message ends in time. */
+    synchronized Optional<Attempt> await(long messageId, Duration time) throws InterruptedException {
+        long deadline = System.nanoTime() + time.toNanos();
+        while ((last == null || last.messageId() != messageId) && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return last().filter(attempt -> attempt.messageId() == messageId);
+    }
+
+    private void run() {
+        while (goesOn()) {
+            try {
+                drain();
+            } catch (InterruptedException stopped) {
+                Thread.currentThread().interrupt();
+            } catch (RuntimeException failed) {
+                if (!isClosed()) {
+                    LOG.warn(
+                            "the channel {}/{} cannot use its queue, and tries again: {}",
+                            project,
+                            id,
+                            failed.toString());
+                }
+            }
+        }
+    }
+
+    private synchronized boolean goesOn() {
+        boolean goesOn = woken && !closed;
+        woken = false;
+        thread = goesOn ? thread : null;
+        return goesOn;
+    }
+
+    private synchronized boolean isClosed() {
+        return closed;
+    }
+
+    private void drain() throws InterruptedException {
+        String queue = NotificationChannel.queue(project, id);
+        while (!isClosed() && channel().isPresent() && measure(queues.stats(queue))) {
+            Optional<Delivery<byte[]>> next = queues.receive(queue, RECEIVE_WAIT);
+            if (next.isPresent()) {
+                deliver(next.get());
+            }
+        }
+    }
+
+    /** Empty while its project is deleted. */
+    private Optional<NotificationChannel> channel() {
+        return store.metadata().isPresent(project)
+                ? store.metadata().find(NotificationChannel.KIND, project, id)
+                : Optional.empty();
+    }
+
+    private void deliver(Delivery<byte[]> delivery) throws InterruptedException {
+        Optional<NotificationChannel> channel = channel();
+        if (channel.isEmpty()) {
+            queues.nack(delivery, Nack.released());
+            return;
+        }
+        String error = null;
+        boolean isFinal = false;
+        try {
+            sender.send(channel.get(), delivery.payload());
+        } catch (InterruptedException stopped) {
+            queues.nack(delivery, Nack.released());
+            throw stopped;
+        } catch (IOException | RuntimeException failed) {
+            error = TextTruncation.line(String.valueOf(failed.getMessage()));
+            isFinal = failed instanceof SynapException;
+        }
+        if (error == null) {
+            queues.ack(delivery);
+        } else if (isFinal) {
+            queues.reject(delivery, error);
+        } else {
+            queues.nack(delivery, Nack.withBackoff().because(error));
+        }
+        (error == null ? counters.delivered : counters.failedDeliveries).increment();
+        ended(new Attempt(delivery.messageId(), store.nowMillis(), error));
+    }
+
+    private synchronized void ended(Attempt attempt) {
+        last = attempt;
+        notifyAll();
+    }
+
+    /** Returns whether the queue has messages. */
+    private synchronized boolean measure(QueueStats stats) {
+        if (!closed) {
+            count(stats.depth(), stats.deadLetters());
+        }
+        return waiting > 0;
+    }
+
+    private void count(long nowWaiting, long nowDead) {
+        counters.waiting.addAndGet(nowWaiting - waiting);
+        counters.deadLetters.addAndGet(nowDead - deadLetters);
+        waiting = nowWaiting;
+        deadLetters = nowDead;
+    }
+
+    /** An attempt that runs is broken off, and is repeated later. */
+    synchronized void close() {
+        closed = true;
+        count(0, 0);
+        if (thread != null) {
+            thread.interrupt();
+        }
+    }
+}

@@ -1,0 +1,176 @@
+package io.synap.alerting.rule;
+
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.DELAY_MS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.FILTERS;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.GROUP_BY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.LEVEL;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.METRIC;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.MIN_COUNT;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.OPERATOR;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.QUERY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.SENSITIVITY;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.THRESHOLD;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.TYPE;
+import static io.synap.alerting.descriptor.AlertRuleDescriptors.WINDOW_MS;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.alerting.descriptor.AlertRuleDescriptors;
+import io.synap.alerting.notification.AlertArgumentParser;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.AnomalySensitivity;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The settings of a condition. Those that its type does not take have their defaults. Immutable.
+ *
+ * @param patternId empty for all patterns; in a rule of the type {@code pattern}, for unseen ones
+ * @param level the least one
+ */
+record AlertConditionSpec(
+        AlertRuleType type,
+        String patternId,
+        String level,
+        Map<String, String> filters,
+        List<String> groupBy,
+        long windowMs,
+        double threshold,
+        String sensitivity,
+        String query,
+        String operator,
+        long delayMs,
+        String metric,
+        long minCount) {
+    static final String PATTERN_ID = "pattern_id";
+
+    private static final int GROUP_LABELS_MAX = 4;
+    private static final int QUERY_CHARS_MAX = 2000;
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    AlertConditionSpec {
+        // A rule that an earlier version has stored has none.
+        metric = Objects.requireNonNullElse(metric, "");
+    }
+
+    static AlertConditionSpec blank(ExtensionRequest request) {
+        AlertRuleType type = AlertRuleType.of(request.text(TYPE));
+        String metric = switch (type) {
+            case REQUESTS -> request.text(METRIC);
+            case PERFORMANCE -> request.text(METRIC, PerformanceAlertCondition.ALL);
+            default -> "";
+        };
+        // The settings of the server have thresholds for its own metrics.
+        boolean hasThreshold = type == AlertRuleType.PERFORMANCE && !metric.startsWith("custom.");
+        if (type.arguments().contains("threshold") && !request.has(THRESHOLD) && !hasThreshold) {
+            throw ExtensionRequest.invalid("threshold is missing");
+        }
+        long minCount = type != AlertRuleType.REQUESTS || metric.equals("count") ? 0 : 1;
+        return new AlertConditionSpec(
+                type, "", "unknown", Map.of(), List.of(), 300_000, 0, "medium", "", "gt", 10_000, metric, minCount);
+    }
+
+    /** With the settings that a request has. */
+    AlertConditionSpec with(ExtensionRequest request) {
+        if (!request.text(TYPE, type.text()).equals(type.text())) {
+            throw ExtensionRequest.invalid("the type of a rule cannot be changed");
+        }
+        Stream.of(AlertRuleType.values())
+                .flatMap(other -> other.arguments().stream())
+                .filter(name -> request.arguments().hasNonNull(name)
+                        && !type.arguments().contains(name))
+                .forEach(name -> {
+                    throw ExtensionRequest.invalid("a rule of the type " + type.text() + " does not take " + name);
+                });
+        AlertConditionSpec next = new AlertConditionSpec(
+                type,
+                request.line(AlertRuleDescriptors.PATTERN_ID, patternId),
+                request.choice(LEVEL, level, PatternSummary.LEVELS),
+                AlertArgumentParser.labels(request, FILTERS, filters),
+                request.texts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
+                request.integer(
+                        WINDOW_MS, windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
+                request.has(THRESHOLD) ? number(request.json(THRESHOLD)) : threshold,
+                AnomalySensitivity.of(request.text(SENSITIVITY, sensitivity)).text(),
+                request.text(QUERY, query),
+                request.choice(OPERATOR, operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
+                request.integer(DELAY_MS, delayMs, 0, HOUR_MILLIS),
+                type == AlertRuleType.REQUESTS
+                        ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
+                        : request.line(METRIC, metric),
+                request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
+        next.check();
+        return next;
+    }
+
+    private static double number(JsonNode given) {
+        double number = given.asDouble(Double.NaN);
+        if (!Double.isFinite(number) || given.isBoolean()) {
+            throw ExtensionRequest.invalid("threshold must be a number");
+        }
+        return number;
+    }
+
+    private void check() {
+        if (type != AlertRuleType.REQUESTS && type != AlertRuleType.PERFORMANCE) {
+            var _ = filter();
+        }
+        groupBy.forEach(label -> AlertArgumentParser.label("group_by", label));
+        if (type == AlertRuleType.ABSENCE && groupBy.contains(PATTERN_ID)) {
+            throw ExtensionRequest.invalid("an absence cannot be grouped by pattern_id, because these ids change");
+        }
+        if (type == AlertRuleType.RATE && threshold < 0) {
+            throw ExtensionRequest.invalid("the threshold of a rate must not be negative");
+        }
+        ExtensionRequest.checkLength("query", query, QUERY_CHARS_MAX);
+    }
+
+    boolean isForUnseen() {
+        return type == AlertRuleType.PATTERN && patternId.isEmpty();
+    }
+
+    /** Whether the operator holds between this value and the threshold. */
+    boolean holds(double value) {
+        return switch (operator) {
+            case "gt" -> value > threshold;
+            case "gte" -> value >= threshold;
+            case "lt" -> value < threshold;
+            case "lte" -> value <= threshold;
+            case "eq" -> value == threshold;
+            default -> value < threshold || value > threshold;
+        };
+    }
+
+    /** The filters as the arguments of a list. */
+    ObjectNode filterArguments() {
+        ObjectNode arguments = SnakeCaseJson.object();
+        filters.forEach((name, value) -> {
+            if (name.startsWith(PATTERN_ID)) {
+                throw ExtensionRequest.invalid("filters cannot name a pattern; use the argument pattern_id");
+            }
+            // With an operator, an unknown field is an error.
+            arguments.put(name.equals("search") || name.contains("__") ? name : name + "__eq", value);
+        });
+        return arguments;
+    }
+
+    /** The level and the filters. */
+    Predicate<Found> filter() {
+        LogEntryLevel least = leastLevel();
+        Predicate<Found> filter = LogRecordQuery.filter(filterArguments());
+        return record -> record.entry().level().compareTo(least) >= 0 && filter.test(record);
+    }
+
+    LogEntryLevel leastLevel() {
+        return LogEntryLevel.valueOf(level.toUpperCase(Locale.ROOT));
+    }
+}

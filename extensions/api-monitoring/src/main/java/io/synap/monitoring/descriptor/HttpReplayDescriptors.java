@@ -1,0 +1,250 @@
+package io.synap.monitoring.descriptor;
+
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.logs.descriptor.LogCommandFields;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+import io.synap.protocol.command.PermissionDomain;
+
+/** The commands and fields of request snapshots and their replay. Immutable. */
+public final class HttpReplayDescriptors {
+    public static final Field ID = string("id", "The id of the snapshot.");
+    private static final Field REPLAY_METHOD = string("method", "The method of the request.");
+    private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is cut.");
+    public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
+    public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
+    public static final Field STATUS =
+            field("status", anyOf(STRING, JsonType.INTEGER), "Such as 404, 5xx or 404,5xx; empty for all.");
+    public static final Field DURATION_MS_MIN = integer("duration_ms_min", "Only requests that took at least so long.")
+            .range(0, Integer.MAX_VALUE);
+    public static final Field SAMPLE =
+            number("sample", "The share of the matching requests that is kept, from 0 to 1. The default is 1.");
+    public static final Field QUERY = filter("query");
+    public static final Field BODY = filter("body");
+    public static final Field PATH = filter("path");
+    public static final Field ORDER_BY = string("order_by", "The field by which the snapshots are ordered.");
+    public static final Field TARGET = string(
+            "target",
+            "A base URL whose host is in replay.allowed_hosts. That of a project is the default of its replays; empty"
+                    + " for none.");
+    public static final Field HEADERS = map("headers", JsonType.ANY, "Sets headers, and removes those that are null.");
+    public static final Field BODY_ENCODING =
+            string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
+    public static final Field REDACTED = string(
+                    "redacted",
+                    "What to do with placeholders. The default is refuse; omit leaves out headers and parameters.")
+            .oneOf("refuse", "omit", "send");
+    public static final Field IGNORE =
+            array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
+
+    private static final FieldSchema REQUEST_CONTEXT = FieldSchema.of(
+            recorded("service"),
+            recorded("request_id"),
+            recorded("correlation_id"),
+            recorded("causation_id"),
+            recorded("trace_id"),
+            recorded("span_id"),
+            recorded("parent_span_id"),
+            recorded("user"),
+            recorded("version"),
+            recorded("stage"),
+            recorded("ip"));
+    private static final FieldSchema SNAPSHOT_HEADER = FieldSchema.of(
+            ID,
+            PROJECT,
+            RequestRecordDescriptors.TIME_MS,
+            REPLAY_METHOD,
+            string("endpoint", "The template of its route."),
+            RequestRecordDescriptors.REQUEST_OUTCOME);
+    private static final FieldSchema REQUEST_SNAPSHOT_TYPE =
+            type("RequestSnapshot", SNAPSHOT_HEADER, REQUEST_CONTEXT, RequestRecordDescriptors.GEO, TRUNCATED);
+    private static final FieldSchema RESPONSE_DIFFERENCE_TYPE = type(
+            "ResponseDifference",
+            string("path", "A JSON pointer."),
+            optional(
+                    string("recorded", "The type, or for a changed value the start of its JSON; null if it is absent.")
+                            .orNull(),
+                    string("replayed", "The type, or for a changed value the start of its JSON; null if it is absent.")
+                            .orNull()));
+    private static final FieldSchema RESPONSE_COMPARISON_TYPE = type(
+            "ResponseComparison",
+            flag(
+                    "same_structure",
+                    "Whether the status, the media type, and the paths in JSON with their types are the same. False if"
+                            + " a body is cut."),
+            flag("same_values", "Whether the bodies were compared, and no value has changed."),
+            map("status", JsonType.INTEGER, "The status, as recorded and as replayed."),
+            map("content_type", STRING, "The media type, as recorded and as replayed."),
+            array(
+                    "added",
+                    RESPONSE_DIFFERENCE_TYPE,
+                    "Paths that only one response has. A star stands for the elements of an array."),
+            array(
+                    "removed",
+                    RESPONSE_DIFFERENCE_TYPE,
+                    "Paths that only one response has. A star stands for the elements of an array."),
+            array("type_changed", RESPONSE_DIFFERENCE_TYPE, "Paths with another type."),
+            array("changed", RESPONSE_DIFFERENCE_TYPE, "Values that differ."),
+            string("compared_as", "How the bodies were compared; truncated and binary ones are not.")
+                    .oneOf("json", "text", "truncated", "binary"),
+            integer("differences_omitted", "The differences beyond the first 100 of each list."));
+    private static final FieldSchema SNAPSHOT_RULE_TYPE =
+            type("SnapshotRule", optional(METHOD, REPLAY_PATH, STATUS, DURATION_MS_MIN, SAMPLE));
+    private static final FieldSchema SNAPSHOT_STATISTICS_TYPE = type(
+            "SnapshotStatistics",
+            integer("snapshots", "The number of snapshots that are kept."),
+            integer("bytes", "Their size."),
+            integer("stored", "Captures that have become snapshots."),
+            integer("skipped", "Captures that no rule has chosen, and those of replays."),
+            integer("dropped", "Captures beyond replay.snapshots_per_second."),
+            integer("failed", "Captures that could not be stored."),
+            string("last_error", "Why the last of those has failed.").orNull());
+    private static final FieldSchema RESPONSE = FieldSchema.of(
+            map("response_headers", STRING, "With names in lower case."),
+            string("response_body", "The body as text, decompressed."),
+            flag("response_body_truncated", "Whether the real body was longer."),
+            flag("response_body_binary", "Whether the body is left out, because it is no text."),
+            array(
+                    "redacted",
+                    STRING,
+                    "The places that have placeholders, such as /headers/cookie or /body/user/password."));
+    public static final Field RULES = array(
+            "rules",
+            SNAPSHOT_RULE_TYPE,
+            "Up to 50. The first that matches a request decides; without rules, all captures are kept.");
+    private static final Field STATISTICS = field(
+            "statistics",
+            SNAPSHOT_STATISTICS_TYPE,
+            "What the project keeps, and what has become of its captures since the start of the server.");
+
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+
+    public static final CommandSpec LIST = ALL.read("replay.list", "Lists the snapshots of requests, the newest first.")
+            .takes(
+                    optional(
+                            PROJECT,
+                            filter("id"),
+                            filter("time_ms"),
+                            filter("duration_ms"),
+                            filter("truncated"),
+                            QUERY,
+                            BODY,
+                            filter("response_body"),
+                            filter("status"),
+                            filter("request_bytes"),
+                            filter("response_bytes"),
+                            filter("method"),
+                            filter("endpoint"),
+                            PATH,
+                            filter("service"),
+                            filter("request_id"),
+                            filter("correlation_id"),
+                            filter("trace_id"),
+                            filter("user"),
+                            filter("version"),
+                            filter("stage"),
+                            filter("ip"),
+                            filter("country"),
+                            filter("region"),
+                            filter("city"),
+                            ExtensionCommandFields.SEARCH.about(
+                                    "Only snapshots that contain all these words, also in their query and"
+                                            + " their bodies."),
+                            ORDER_BY,
+                            ExtensionCommandFields.ORDER,
+                            RequestRecordDescriptors.LIMIT,
+                            ExtensionCommandFields.OFFSET.about("The number of snapshots to skip."),
+                            ExtensionCommandFields.CURSOR),
+                    ExtensionDescriptorFactory.FILTER_OPERATORS)
+            .answers(LogCommandFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
+            .at(CommandRoute.get("/api/v1/replay"));
+    public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
+            .takes(ID)
+            .answers(
+                    SNAPSHOT_HEADER,
+                    optional(REQUEST_CONTEXT),
+                    RequestRecordDescriptors.GEO,
+                    TRUNCATED,
+                    string("query", "The query, without the question mark."),
+                    map("headers", STRING, "With names in lower case."),
+                    string("body", "The body as text, decompressed."),
+                    flag("body_truncated", "Whether the real body was longer."),
+                    flag("body_binary", "Whether the body is left out, because it is no text."),
+                    RESPONSE)
+            .at(CommandRoute.get("/api/v1/replay/{id}"));
+    public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
+            .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
+            .answers(ID, LogCommandFields.WAS_DELETED)
+            .at(CommandRoute.delete("/api/v1/replay/{id}"));
+    public static final CommandSpec SEND = ALL.write(
+                    "replay.send", "Sends a snapshot to a target, and compares the responses.")
+            .on(PermissionDomain.REPLAY)
+            .with(CommandTrait.SLOW, CommandTrait.WAITS)
+            .takes(
+                    ID,
+                    optional(
+                            TARGET,
+                            string("path", "Replaces the path."),
+                            any(
+                                    "query",
+                                    "A text replaces the query. An object sets parameters, and removes those that are"
+                                            + " null."),
+                            HEADERS,
+                            any("body", "Replaces the body: a text, or JSON."),
+                            BODY_ENCODING,
+                            REDACTED,
+                            IGNORE))
+            .answers(
+                    ID,
+                    REPLAY_METHOD,
+                    string("url", "Where the request was sent, redacted."),
+                    RequestRecordDescriptors.STATUS,
+                    RequestRecordDescriptors.DURATION_MS,
+                    RESPONSE,
+                    array(
+                            "omitted",
+                            STRING,
+                            "The headers and parameters that were left out because of their placeholders."),
+                    field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
+            .at(CommandRoute.post("/api/v1/replay/{id}/replay"));
+    public static final CommandSpec GET_SETTINGS = SCOPED.read(
+                    "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
+            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .at(CommandRoute.get(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
+    public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
+                    "replay.configure", "Changes those settings of a project's snapshots that are given.")
+            .takes(optional(RULES, TARGET, IGNORE))
+            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .at(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
+
+    private HttpReplayDescriptors() {}
+
+    private static Field recorded(String name) {
+        return string(name, "As in the record of the request.").orNull();
+    }
+
+    private static Field filter(String name) {
+        return any(name, "Only snapshots with this value.");
+    }
+}

@@ -1,0 +1,237 @@
+package io.synap.monitoring.replay;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomInfo;
+import io.synap.client.room.RoomSettings;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.store.LogProjectDefinition;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectMetadataStore;
+import io.synap.monitoring.request.HttpCapture;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses, redacts and stores captures, in one room for each project. No snapshot stays on the heap. Thread-safe. */
+public final class HttpCaptureStore implements HttpCapture.Sink {
+    /** A list has the id of each matching snapshot on the heap. */
+    private static final int SNAPSHOTS_MAX = 20_000;
+
+    /** Services send batches, so the captures of so many seconds may come at once. */
+    private static final int BURST_SECONDS = 10;
+
+    /** A snapshot counts once more for each such part. This bounds the time for redaction, also of compressed bodies. */
+    private static final int TOKEN_BYTES = 32 << 10;
+
+    /** A snapshot can have megabytes. */
+    private static final int READ_EVENTS_MAX = 8;
+
+    private static final int WRITE_BYTES_MAX = 1 << 20;
+    private static final int WRITE_EVENTS_MAX = 200;
+
+    /** The project and the stream id. */
+    private static final Pattern ID = Pattern.compile("([A-Za-z0-9][A-Za-z0-9._-]{0,63})-(\\d{1,18}-\\d{1,18})");
+
+    private final HttpReplayCounters counters;
+    private final LogProjectStore store;
+    private final HttpReplaySettings settings;
+    private final RandomGenerator random;
+
+    /** By the id of a project and the time of its creation. */
+    private final Map<Map.Entry<String, Long>, Tally> tallies = new ConcurrentHashMap<>();
+
+    private final class Tally {
+        final HttpReplayCounters.Captures counts = new HttpReplayCounters.Captures();
+        volatile @Nullable String lastError;
+        private double tokens;
+        private long filledMillis;
+
+        synchronized boolean takeToken() {
+            long now = store.nowMillis();
+            double seconds = Math.max(0, now - filledMillis) / 1000.0;
+            int rate = settings.snapshotsPerSecond();
+            tokens = Math.min(rate * BURST_SECONDS, tokens + seconds * rate);
+            filledMillis = now;
+            boolean hasOne = tokens >= 1;
+            tokens -= hasOne ? 1 : 0;
+            return hasOne;
+        }
+
+        synchronized void charge(int bytes) {
+            tokens -= Math.floorDiv(bytes, TOKEN_BYTES);
+        }
+
+        void count(Function<HttpReplayCounters.Captures, LongAdder> outcome, int captures) {
+            outcome.apply(counts).add(captures);
+            outcome.apply(counters.captures).add(captures);
+        }
+    }
+
+    public HttpCaptureStore(LogProjectStore store, HttpReplaySettings settings, HttpReplayCounters counters) {
+        this.settings = settings;
+        this.counters = counters;
+        this.store = store;
+        this.random = new Random(store.nowMillis());
+    }
+
+    /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
+    @Override
+    public void accept(String project, List<HttpCapture.Captured> captures) {
+        Tally tally = tally(project);
+        int left = captures.size();
+        try {
+            RequestCapturePolicy policy = RequestCapturePolicy.of(store, project);
+            List<NewEvent<byte[]>> events = new ArrayList<>();
+            int bytes = 0;
+            for (HttpCapture.Captured each : captures) {
+                boolean isChosen = !each.capture().headers().containsKey(HttpReplayRequest.MARKER)
+                        && policy.chooses(each.record(), random.nextDouble());
+                if (isChosen && tally.takeToken()) {
+                    events.add(NewEvent.of(StoredHttpCapture.redacted(each, HttpRedactor.of(store, settings))));
+                    bytes += events.getLast().data().length;
+                    tally.charge(events.getLast().data().length);
+                } else {
+                    tally.count(counts -> isChosen ? counts.dropped : counts.skipped, 1);
+                    left--;
+                }
+                if (!events.isEmpty()
+                        && (events.size() == Math.min(left, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
+                    prepare(project).durable().publishAll(events);
+                    tally.count(counts -> counts.stored, events.size());
+                    left -= events.size();
+                    events = new ArrayList<>();
+                    bytes = 0;
+                }
+            }
+        } catch (SynapException | SynapClientException refused) {
+            tally.count(counts -> counts.failed, left);
+            tally.lastError = String.valueOf(refused.getMessage());
+        }
+    }
+
+    private Tally tally(String project) {
+        Map.Entry<String, Long> key = key(project);
+        if (!tallies.containsKey(key)) {
+            tallies.keySet().removeIf(other -> !other.equals(key(other.getKey())));
+        }
+        return tallies.computeIfAbsent(key, _ -> new Tally());
+    }
+
+    private Map.Entry<String, Long> key(String project) {
+        return Map.entry(
+                project,
+                store.metadata()
+                        .find(ProjectMetadataStore.PROJECTS, project, "")
+                        .map(LogProjectDefinition::createdMillis)
+                        .orElse(-1L));
+    }
+
+    /** Creates the room or adjusts its retention, and returns it. */
+    private RoomHandle prepare(String project) {
+        LogProjectRooms rooms = store.rooms(project);
+        long ofProject = store.metadata().project(project).retentionMillis();
+        RoomSettings wanted = RoomSettings.unchanged()
+                .keepEvents(SNAPSHOTS_MAX)
+                .keepBytes(settings.retentionBytes())
+                .keepFor(Duration.ofMillis(
+                        Math.min(settings.retention().toMillis(), ofProject == 0 ? Long.MAX_VALUE : ofProject)))
+                .compactByKey(false);
+        if (!rooms.snapshots().infoIfExists().map(RoomInfo::settings).equals(Optional.of(wanted))) {
+            store.metadata().addToProject(project, () -> rooms.snapshots().getOrCreate(wanted));
+        }
+        return rooms.snapshots();
+    }
+
+    /** A project's storage usage, and its capture counters in this process. */
+    ObjectNode statistics(String project) {
+        Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
+        Tally tally = tally(project);
+        return SnakeCaseJson.object()
+                .put("snapshots", room.map(RoomInfo::length).orElse(0L))
+                .put("bytes", room.map(RoomInfo::bytes).orElse(0L))
+                .put("stored", tally.counts.stored.sum())
+                .put("skipped", tally.counts.skipped.sum())
+                .put("dropped", tally.counts.dropped.sum())
+                .put("failed", tally.counts.failed.sum())
+                .put("last_error", tally.lastError);
+    }
+
+    /** The oldest first. */
+    Stream<StoredHttpCapture> all(String project) {
+        LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
+        return rooms.snapshots()
+                .scan(ReadOptions.from(From.first()).limit(READ_EVENTS_MAX), READ_EVENTS_MAX)
+                .map(event -> new StoredHttpCapture(project, event));
+    }
+
+    /** @throws SynapException REQUEST_NOT_FOUND if it is no id */
+    static String projectOf(String id) {
+        Matcher parts = ID.matcher(id);
+        if (!parts.matches()) {
+            throw notFound(id);
+        }
+        return parts.group(1);
+    }
+
+    /** @throws SynapException REQUEST_NOT_FOUND, PROJECT_NOT_FOUND */
+    StoredHttpCapture get(String id) {
+        LogProjectRooms rooms = store.rooms(projectOf(id));
+        String streamId = id.substring(rooms.project().length() + 1);
+        ReadOptions one = ReadOptions.from(From.streamId(streamId)).limit(1);
+        return rooms.snapshots().readIfExists(one).events().stream()
+                .filter(event -> event.streamId().equals(streamId))
+                .map(event -> new StoredHttpCapture(rooms.project(), event))
+                .findFirst()
+                .orElseThrow(() -> notFound(id));
+    }
+
+    void remove(String id) {
+        long offset = get(id).offset();
+        if (!store.rooms(projectOf(id)).snapshots().durable().removeIfPresent(offset)) {
+            throw notFound(id);
+        }
+    }
+
+    private static SynapException notFound(String id) {
+        return new SynapException(
+                ErrorCode.REQUEST_NOT_FOUND, "no snapshot has the id '" + TextTruncation.abridge(id, 120) + "'");
+    }
+
+    /**
+     * The summaries of the snapshots that have this correlation id or trace id, or one of these request ids, the oldest first. The
+     * caller checks the right to read the project.
+     *
+     * @return each with {@code id}, and with the fields of its record; the id of that is {@code request_id}
+     */
+    public List<ObjectNode> find(String project, String correlationId, Set<String> requestIds, int limit) {
+        return all(project)
+                .filter(each -> (!each.text("request_id").isEmpty() && requestIds.contains(each.text("request_id")))
+                        || (!correlationId.isEmpty()
+                                && List.of(each.text("correlation_id"), each.text("trace_id"))
+                                        .contains(correlationId)))
+                .limit(limit)
+                .map(StoredHttpCapture::summary)
+                .toList();
+    }
+}

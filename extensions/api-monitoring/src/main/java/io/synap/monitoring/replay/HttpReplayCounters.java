@@ -1,0 +1,44 @@
+package io.synap.monitoring.replay;
+
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricScrapeSink;
+import java.util.concurrent.atomic.LongAdder;
+
+/** This process's metrics of captures and replays. Thread-safe. */
+public final class HttpReplayCounters implements ExtensionMetrics {
+    public final Captures captures = new Captures();
+    public final LongAdder same = new LongAdder();
+    public final LongAdder different = new LongAdder();
+    public final LongAdder refused = new LongAdder();
+    public final LongAdder failed = new LongAdder();
+
+    /** Each capture counts in one of these. */
+    public static final class Captures {
+        public final LongAdder stored = new LongAdder();
+
+        /** No rule has chosen it, or it is that of a replay. */
+        public final LongAdder skipped = new LongAdder();
+
+        /** It was beyond the rate. */
+        public final LongAdder dropped = new LongAdder();
+
+        /** Its room has refused it. */
+        public final LongAdder failed = new LongAdder();
+    }
+
+    @Override
+    public void collect(MetricScrapeSink to) {
+        to.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
+            points.add(captures.stored, "result", "stored");
+            points.add(captures.skipped, "result", "skipped");
+            points.add(captures.dropped, "result", "dropped");
+            points.add(captures.failed, "result", "failed");
+        });
+        to.counter("replay_requests_total", "Replays of snapshots, by result.", points -> {
+            points.add(same, "result", "same");
+            points.add(different, "result", "different");
+            points.add(refused, "result", "refused");
+            points.add(failed, "result", "failed");
+        });
+    }
+}

@@ -1,0 +1,210 @@
+package io.synap.monitoring.replay;
+
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.BODY;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.BODY_ENCODING;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.HEADERS;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.PATH;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.QUERY;
+import static io.synap.monitoring.descriptor.HttpReplayDescriptors.REDACTED;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.TextTruncation;
+import io.synap.protocol.command.Field;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The request of a replay: a snapshot with the changes of the caller. Confined to one thread. */
+final class HttpReplayRequest {
+    /** Tells a service that a request is a replay. Its value is the id of the snapshot. */
+    static final String MARKER = "x-synap-replay";
+
+    private static final int CHANGES_MAX = 100;
+    private static final int TEXT_CHARS_MAX = 16_384;
+    private static final int PATH_CHARS_MAX = 4096;
+    private static final int BODY_BYTES_MAX = 1 << 20;
+
+    /** They belong to one connection, or could lead to another host or path than the one that was checked. */
+    private static final Pattern RESERVED = Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
+            + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
+            + "|x-forwarded-(?:host|prefix)|forwarded|" + MARKER);
+
+    /** They describe the way or the encoding of the original request, and are sent only if the caller sets them. */
+    private static final Pattern OUTDATED = Pattern.compile("accept-encoding|content-encoding|content-md5"
+            + "|(?:content-|repr-)?digest|via|x-forwarded-.*|x-real-ip|traceparent|tracestate"
+            + "|x-(?:request|correlation|causation)-id");
+
+    private static final Pattern TOKEN = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,256}");
+    private static final Pattern HEADER_VALUE = Pattern.compile("[\\t -~\\xa0-\\xff]*+");
+
+    final String method;
+    final String path;
+    final String query;
+    final Map<String, String> headers = new TreeMap<>();
+    final byte[] body;
+
+    /** The places with placeholders that are left out. */
+    final List<String> omitted = new ArrayList<>();
+
+    private final ExtensionRequest request;
+    private final Pattern placeholder;
+    private final String choice;
+    private final List<String> unresolved = new ArrayList<>();
+
+    /** @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
+    HttpReplayRequest(StoredHttpCapture snapshot, ExtensionRequest request) {
+        this.request = request;
+        placeholder = HttpRedactor.placeholders(snapshot.content().kinds());
+        choice = request.text(REDACTED, "refuse");
+        if (!REDACTED.choices().contains(choice)) {
+            throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
+        }
+        method = snapshot.text("method");
+        if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
+            throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
+        }
+        path = request.text(PATH, snapshot.text("path"), PATH_CHARS_MAX);
+        var _ = keeps("/path", path, false);
+        query = query(snapshot.content().query());
+        headers(snapshot.content().request().headers());
+        headers.put(MARKER, snapshot.id());
+        body = body(snapshot.content().request());
+        if (body.length == 0 && List.of("POST", "PUT", "PATCH").contains(method)) {
+            // Some servers answer 411 without it.
+            headers.put("content-length", "0");
+        }
+        if (!unresolved.isEmpty()) {
+            throw ReplayTargetAllowlist.refused("the request has placeholders of redacted values in "
+                    + TextTruncation.abridge(String.join(", ", unresolved), 500)
+                    + "; replace or remove them, or set redacted to omit (headers and query) or send");
+        }
+    }
+
+    /** Whether a value is sent. */
+    private boolean keeps(String place, String value, boolean canBeOmitted) {
+        if (choice.equals("send") || !placeholder.matcher(value).find()) {
+            return true;
+        }
+        (canBeOmitted && choice.equals("omit") ? omitted : unresolved).add(place);
+        return false;
+    }
+
+    /** A text replaces the query. An object sets parameters, and removes those that are null. */
+    private String query(String recorded) {
+        boolean isWhole = request.json(QUERY).isTextual();
+        Map<String, JsonNode> changes = isWhole ? Map.of() : changes(QUERY);
+        List<String> pairs = new ArrayList<>();
+        Set<String> set = new HashSet<>();
+        for (String pair : (isWhole ? request.text(QUERY).replaceFirst("^\\?", "") : recorded).split("&", -1)) {
+            String name = nameOf(pair);
+            JsonNode change = changes.get(name);
+            if (change == null) {
+                pairs.add(pair);
+            } else if (set.add(name) && !change.isNull()) {
+                pairs.add(pair(name, change));
+            }
+        }
+        changes.forEach((name, value) -> {
+            if (!set.contains(name) && !value.isNull()) {
+                pairs.add(pair(name, value));
+            }
+        });
+        return pairs.stream()
+                .filter(pair -> !pair.isEmpty() && keeps("/query/" + nameOf(pair), pair, true))
+                .collect(Collectors.collectingAndThen(
+                        Collectors.joining("&"),
+                        text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
+    }
+
+    private static String nameOf(String pair) {
+        return PercentEncoding.decodeForm(pair.split("=", 2)[0]);
+    }
+
+    private static String pair(String name, JsonNode value) {
+        return PercentEncoding.encodeForm(name) + "=" + PercentEncoding.encodeForm(value.asText());
+    }
+
+    private void headers(Map<String, String> recorded) {
+        List<String> ofConnection = List.of(
+                recorded.getOrDefault("connection", "").toLowerCase(Locale.ROOT).split("\\s*,\\s*", -1));
+        headers.putAll(recorded);
+        headers.keySet()
+                .removeIf(name -> isReserved(name) || OUTDATED.matcher(name).matches() || ofConnection.contains(name));
+        changes(HEADERS).forEach((given, value) -> {
+            String name = given.toLowerCase(Locale.ROOT);
+            if (value.isNull()) {
+                headers.remove(name);
+            } else if (isReserved(name)) {
+                throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100) + " cannot be set");
+            } else {
+                headers.put(name, value.asText().strip());
+            }
+        });
+        headers.entrySet().removeIf(each -> !keeps("/headers/" + each.getKey(), each.getKey() + each.getValue(), true));
+        headers.forEach((name, value) -> {
+            if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
+                throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
+                        + " has a character that HTTP does not allow; change or remove it");
+            }
+        });
+    }
+
+    /** Some servers read an underscore as a hyphen. */
+    private static boolean isReserved(String name) {
+        return RESERVED.matcher(name.replace('_', '-')).matches();
+    }
+
+    private Map<String, JsonNode> changes(Field field) {
+        JsonNode given = request.json(field);
+        if (request.has(field)
+                && (!given.isObject()
+                        || given.size() > CHANGES_MAX
+                        || !given.valueStream().allMatch(JsonNode::isValueNode))) {
+            throw ExtensionRequest.invalid(field + " must be an object of at most " + CHANGES_MAX + " texts or nulls");
+        }
+        Map<String, JsonNode> changes = new LinkedHashMap<>();
+        given.forEachEntry(changes::put);
+        changes.values()
+                .forEach(value -> ExtensionRequest.checkLength("a value of " + field, value.asText(), TEXT_CHARS_MAX));
+        return changes;
+    }
+
+    private byte[] body(RedactedHttpMessage recorded) {
+        JsonNode given = request.json(BODY);
+        String encoding = request.text(BODY_ENCODING, "text");
+        if (!encoding.equals("text") && !(encoding.equals("base64") && !given.isContainerNode())) {
+            throw ExtensionRequest.invalid("body_encoding must be text, or base64 with a body that is a string");
+        }
+        if (!request.has(BODY) && (recorded.truncated() || recorded.binary())) {
+            throw ReplayTargetAllowlist.refused("the snapshot does not have the whole body, because that is "
+                    + (recorded.binary() ? "binary" : "cut") + "; give a body");
+        }
+        if (request.has(BODY) && !given.isTextual()) {
+            headers.putIfAbsent("content-type", "application/json");
+        }
+        String text = !request.has(BODY) ? recorded.body() : given.isTextual() ? given.asText() : given.toString();
+        byte[] bytes;
+        try {
+            bytes = encoding.equals("text") || !given.isTextual()
+                    ? text.getBytes(StandardCharsets.UTF_8)
+                    : Base64.getDecoder().decode(text);
+        } catch (IllegalArgumentException other) {
+            throw ExtensionRequest.invalid("body is not Base64");
+        }
+        if (request.has(BODY) && bytes.length > BODY_BYTES_MAX) {
+            throw ExtensionRequest.invalid("body has at most " + BODY_BYTES_MAX + " bytes");
+        }
+        var _ = keeps("/body", new String(bytes, StandardCharsets.UTF_8), false);
+        return bytes;
+    }
+}

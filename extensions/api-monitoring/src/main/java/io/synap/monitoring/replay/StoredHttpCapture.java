@@ -1,0 +1,176 @@
+package io.synap.monitoring.replay;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomEvent;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import io.synap.monitoring.request.HttpCapture;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * A stored request with its response. Its event has two lines of JSON, so that a list parses only the first: the summary, and the
+ * {@link Content}. Confined to one thread.
+ */
+final class StoredHttpCapture {
+    private static final int QUERY_CHARS_MAX = 16_384;
+    private static final int TREE_BYTES = 1536;
+
+    static final ListQuerySchema<StoredHttpCapture> FIELDS = fields();
+
+    /**
+     * @param redacted see {@link HttpRedactor#places}
+     * @param kinds of its placeholders
+     */
+    record Content(
+            String query,
+            RedactedHttpMessage request,
+            RedactedHttpMessage response,
+            List<String> redacted,
+            List<String> kinds) {
+        private static final RedactedHttpMessage NO_MESSAGE = new RedactedHttpMessage(Map.of(), "", false, false);
+        private static final Content NONE = new Content("", NO_MESSAGE, NO_MESSAGE, List.of(), List.of());
+    }
+
+    private final ObjectNode summary;
+    private final long offset;
+    private final int summaryBytes;
+    private Supplier<Content> content;
+
+    StoredHttpCapture(String project, RoomEvent<byte[]> event) {
+        byte[] stored = event.value();
+        offset = event.offset();
+        summary = SnakeCaseJson.object()
+                .put("id", project + "-" + event.streamId())
+                .put("project", project)
+                .setAll(SnakeCaseJson.read(stored, ObjectNode.class));
+        int end = 0;
+        while (stored[end] != '\n') {
+            end++;
+        }
+        summaryBytes = end;
+        content = () -> {
+            Content parsed = SnakeCaseJson.read(Arrays.copyOfRange(stored, summaryBytes, stored.length), Content.class);
+            content = () -> parsed;
+            return parsed;
+        };
+    }
+
+    private static ListQuerySchema<StoredHttpCapture> fields() {
+        ListQuerySchema<StoredHttpCapture> fields = ListQuerySchema.of("id", StoredHttpCapture::id)
+                .time("time_ms", row -> row.summary.path("time_ms").asLong())
+                .decimal("duration_ms", row -> row.summary.path("duration_ms").asDouble())
+                .flag("truncated", row -> row.summary.path("truncated").asBoolean())
+                .text("query", row -> row.content().query())
+                .text("body", row -> row.content().request().body())
+                .text("response_body", row -> row.content().response().body());
+        for (String name : List.of("status", "request_bytes", "response_bytes")) {
+            fields = fields.integer(name, row -> row.summary.path(name).asLong());
+        }
+        String texts = "method endpoint path service request_id correlation_id trace_id user version stage ip";
+        for (String name : texts.split(" ", -1)) {
+            fields = fields.text(name, row -> row.text(name));
+        }
+        for (String name : List.of("country", "region", "city")) {
+            fields = fields.text(name, row -> row.summary.path("geo").path(name).asText(""));
+        }
+        return fields.searching((texts + " query body response_body").split(" ", -1))
+                .orderedBy("time_ms", true);
+    }
+
+    /** The data of the event of a capture. Nothing of it is stored that has not passed the redactor. */
+    static byte[] redacted(HttpCapture.Captured captured, HttpRedactor redactor) {
+        HttpCapture capture = captured.capture();
+        HttpRequestRecord record = captured.record();
+        HttpBodyText body = read(redactor, capture.body(), record.requestBytes(), capture.headers());
+        HttpBodyText responseBody =
+                read(redactor, capture.responseBody(), record.responseBytes(), capture.responseHeaders());
+        redactor.learn(capture.headers());
+        redactor.learn(capture.responseHeaders());
+        Content content = redactor.thoroughly(() -> new Content(
+                redactor.pairs("/query", capture.query().length() > QUERY_CHARS_MAX ? "[redacted]" : capture.query()),
+                redactor.message("", capture.headers(), body),
+                redactor.message("response_", capture.responseHeaders(), responseBody),
+                List.of(),
+                List.of()));
+        ObjectNode summary = record.json()
+                .put("path", redactor.path("/path", record.path()))
+                .put("endpoint", redactor.path("/endpoint", record.endpoint()))
+                .put(
+                        "truncated",
+                        content.request().truncated() || content.response().truncated());
+        summary.set("request_id", summary.remove("id"));
+        for (String name : List.of("user", "ip")) {
+            if (summary.hasNonNull(name)) {
+                summary.put(name, redactor.text("/" + name, summary.get(name).asText()));
+            }
+        }
+        ByteArrayOutputStream data = new ByteArrayOutputStream();
+        data.writeBytes(SnakeCaseJson.write(summary));
+        data.write('\n');
+        data.writeBytes(SnakeCaseJson.write(new Content(
+                content.query(), content.request(), content.response(), redactor.places(), redactor.kinds())));
+        return data.toByteArray();
+    }
+
+    private static HttpBodyText read(
+            HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
+        // A sender can leave out a body.
+        boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
+        try {
+            byte[] bytes = body.base64()
+                    ? Base64.getDecoder().decode(body.content())
+                    : TextTruncation.cut(body.content(), redactor.readBytesMax() + 2)
+                            .getBytes(StandardCharsets.UTF_8);
+            return redactor.read(bytes, truncated, headers);
+        } catch (IllegalArgumentException notBase64) {
+            return new HttpBodyText("", truncated, true);
+        }
+    }
+
+    String id() {
+        return text("id");
+    }
+
+    long offset() {
+        return offset;
+    }
+
+    /** A field of the summary; empty if it is not known. */
+    String text(String name) {
+        return summary.path(name).asText("");
+    }
+
+    ObjectNode summary() {
+        return summary;
+    }
+
+    Content content() {
+        return content.get();
+    }
+
+    /** An estimate, without the content. */
+    long heapBytes() {
+        return TREE_BYTES + 2L * summaryBytes;
+    }
+
+    /** Frees the heap of the content. */
+    StoredHttpCapture withoutContent() {
+        content = () -> Content.NONE;
+        return this;
+    }
+
+    ObjectNode json() {
+        ObjectNode json = summary.deepCopy().put("query", content().query());
+        content().request().addTo(json, "");
+        content().response().addTo(json, "response_");
+        return json.set("redacted", SnakeCaseJson.tree(content().redacted()));
+    }
+}

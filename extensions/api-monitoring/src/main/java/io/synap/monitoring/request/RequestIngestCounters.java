@@ -1,0 +1,42 @@
+package io.synap.monitoring.request;
+
+import io.synap.extension.metrics.ExtensionMetrics;
+import io.synap.extension.metrics.MetricScrapeSink;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The counts of records of requests, for the metrics. Thread-safe. */
+public final class RequestIngestCounters implements ExtensionMetrics {
+    /** By the way in which they have come. */
+    public final Map<String, LongAdder> received =
+            Map.of("http", new LongAdder(), "otlp", new LongAdder(), "edge", new LongAdder());
+
+    public final LongAdder rejected = new LongAdder();
+
+    // Requests to this server that have no record.
+    public final LongAdder overflowed = new LongAdder();
+    public final LongAdder notWritable = new LongAdder();
+    public final LongAdder failed = new LongAdder();
+
+    public void received(String protocol, long records) {
+        Objects.requireNonNull(received.get(protocol)).add(records);
+    }
+
+    @Override
+    public void collect(MetricScrapeSink to) {
+        to.counter(
+                "monitor_received_records_total",
+                "Records of requests that were stored, by protocol.",
+                points -> received.forEach((protocol, records) -> points.add(records, "protocol", protocol)));
+        to.counter("monitor_rejected_records_total", "Records of requests that were invalid.", rejected);
+        to.counter(
+                "monitor_dropped_records_total",
+                "Requests to monitor.paths that have no record, by reason.",
+                points -> {
+                    points.add(overflowed, "reason", "overflow");
+                    points.add(notWritable, "reason", "not_writable");
+                    points.add(failed, "reason", "failed");
+                });
+    }
+}

@@ -1,0 +1,110 @@
+package io.synap.monitoring.trace;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomEvent;
+import io.synap.extension.http.HttpRequestRecord;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.monitoring.replay.HttpCaptureStore;
+import io.synap.monitoring.request.RequestRecordDecoder;
+import io.synap.monitoring.request.RequestRecordEncoder;
+import io.synap.monitoring.request.RequestRecordStore;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Reads the records of a project's requests, the newest first. Confined to one thread. */
+final class TraceRequestSearch implements TraceSearchState.Scan {
+    private static final int SNAPSHOTS_MAX = 1000;
+
+    private final RequestRecordStore room;
+    private final TraceSearchState chain;
+    private final String project;
+    private final Set<String> ids;
+
+    private From next = From.last();
+
+    TraceRequestSearch(LogProjectStore store, TraceSearchState chain, String project, Set<String> ids) {
+        this.room = new RequestRecordStore(store, project);
+        this.chain = chain;
+        this.project = project;
+        this.ids = ids;
+    }
+
+    @Override
+    public boolean next() {
+        List<RoomEvent<byte[]>> events = room.readBackwards(next);
+        for (RoomEvent<byte[]> event : events) {
+            if (RequestRecordEncoder.canOverlap(event, chain.fromMillis, chain.toMillis)) {
+                RequestRecordDecoder.records(event).stream()
+                        .filter(each -> ids.contains(each.correlationId())
+                                || ids.contains(each.traceId())
+                                || ids.contains(each.id()))
+                        .forEach(each -> chain.add(node(each)));
+            }
+        }
+        if (events.isEmpty() || events.getLast().offset() == 0) {
+            return false;
+        }
+        next = From.offset(events.getLast().offset() - 1);
+        return true;
+    }
+
+    private TraceTreeNode node(HttpRequestRecord record) {
+        TraceTreeNode node = new TraceTreeNode(
+                        TraceTreeNode.Kind.REQUEST,
+                        project + " " + record,
+                        record.id(),
+                        record.timeMillis(),
+                        record.method() + " " + record.path())
+                .status(Integer.toString(record.status()), record.status() >= 500)
+                .text("project", project)
+                .text("service", record.service())
+                .text("endpoint", record.endpoint())
+                .text("span_id", record.spanId())
+                .correlation(record.correlationId())
+                .cause(record.causationId())
+                .within(record.traceId(), record.parentSpanId());
+        node.json.put("duration_ms", record.durationMillis());
+        if (!record.spanId().isEmpty()) {
+            node.names.addAll(List.of(TraceTreeNode.spanName(record.traceId(), record.spanId()), record.spanId()));
+        }
+        return node;
+    }
+
+    /** Gives these requests of one project the ids of their snapshots. */
+    static void addSnapshots(HttpCaptureStore snapshots, String project, List<TraceTreeNode> requests) {
+        Set<String> requestIds = new HashSet<>();
+        Set<String> others = new HashSet<>(Set.of(""));
+        for (TraceTreeNode each : requests) {
+            requestIds.add(each.json.path("id").asText());
+            if (!each.json.has("id")) {
+                others.add(each.correlationId.isEmpty() ? each.traceId : each.correlationId);
+            }
+        }
+        Set<ObjectNode> found = new LinkedHashSet<>();
+        others.stream()
+                .limit(TraceCommands.IDS_MAX + 1)
+                .forEach(id -> found.addAll(snapshots.find(project, id, requestIds, SNAPSHOTS_MAX)));
+        for (ObjectNode snapshot : found) {
+            requests.stream()
+                    .filter(each -> !each.json.has("snapshot_id") && isOf(snapshot, each.json))
+                    .findFirst()
+                    .ifPresent(each -> each.json.set("snapshot_id", snapshot.get("id")));
+        }
+    }
+
+    /** Services can repeat ids or send none, and the path of a snapshot is redacted. */
+    private static boolean isOf(ObjectNode snapshot, ObjectNode request) {
+        return snapshot.path("time_ms").asLong() == request.path("time_ms").asLong()
+                && snapshot.path("request_id")
+                        .asText("")
+                        .equals(request.path("id").asText())
+                && Stream.of("duration_ms", "status", "service", "span_id", "correlation_id")
+                        .allMatch(name -> snapshot.path(name)
+                                .asText("")
+                                .equals(request.path(name).asText()));
+    }
+}

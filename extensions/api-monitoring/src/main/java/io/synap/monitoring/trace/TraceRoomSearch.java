@@ -1,0 +1,86 @@
+package io.synap.monitoring.trace;
+
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds the events of all rooms that have one correlation id. Confined to one thread. */
+final class TraceRoomSearch implements TraceSearchState.Scan {
+    private static final int PAGE_EVENTS = 32;
+    private static final int SHARDS = 64;
+
+    private final SynapClient client;
+    private final TraceSearchState chain;
+    private final String id;
+    /** A shard and a position in it. */
+    private String cursor = "0.0";
+
+    TraceRoomSearch(SynapClient client, TraceSearchState chain, String id) {
+        this.client = client;
+        this.chain = chain;
+        this.id = id;
+    }
+
+    @Override
+    public boolean next() {
+        Arguments arguments = Arguments.none()
+                .text("correlation_id", id)
+                .integer("limit", PAGE_EVENTS)
+                .text("cursor", cursor);
+        Value page;
+        try {
+            page = Caller.await(client.command("stream.correlated", arguments));
+        } catch (SynapClientException failed) {
+            if (!TraceSearchState.isElsewhere(failed)) {
+                throw failed;
+            }
+            chain.cut(TraceTreeNode.Kind.EVENT, "other_group");
+            int shard = Integer.parseInt(cursor, 0, cursor.indexOf('.'), 10) + 1;
+            cursor = shard + ".0";
+            return shard < SHARDS;
+        }
+        for (Value each : page.get("data").elements()) {
+            Map<String, Value> event = each.members();
+            if (chain.caller.mayReadRoom(text(event, "room"))) {
+                chain.add(node(event));
+            }
+        }
+        Optional<String> further = page.get("metadata").get("cursor").textIfAny();
+        cursor = further.orElse(cursor);
+        return further.isPresent();
+    }
+
+    private TraceTreeNode node(Map<String, Value> event) {
+        String own = text(event, "id");
+        String type = text(event, "event");
+        Map<String, Value> metadata = object(event, "metadata");
+        TraceTreeNode node = new TraceTreeNode(
+                        TraceTreeNode.Kind.EVENT, own, own, number(event, "timestamp"), type.isEmpty() ? own : type)
+                .correlation(id)
+                .cause(text(metadata, "causation_id"))
+                .within(text(object(event, "headers"), "traceparent"))
+                .below("request", text(metadata, "request_id"));
+        node.json.put("room", text(event, "room")).put("offset", number(event, "offset"));
+        return node;
+    }
+
+    private static String text(Map<String, Value> members, String name) {
+        return members.getOrDefault(name, Value.nothing()).textIfAny().orElse("");
+    }
+
+    private static long number(Map<String, Value> members, String name) {
+        return members.getOrDefault(name, Value.nothing()).integer();
+    }
+
+    /** Clients of the Redis protocol can store anything as the headers. */
+    private static Map<String, Value> object(Map<String, Value> members, String name) {
+        Value value = members.getOrDefault(name, Value.nothing());
+        boolean isObject =
+                value instanceof Value.Json json ? json.document().startsWith("{") : value instanceof Value.Structure;
+        return isObject ? value.members() : Map.of();
+    }
+}

@@ -1,0 +1,97 @@
+package io.synap.monitoring.trace;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.http.Traceparent;
+import io.synap.extension.text.LowerCaseEnum;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.extension.text.TextTruncation;
+import java.util.ArrayList;
+import java.util.List;
+
+/** One event, message, job, request or log record of a trace. Confined to one thread. */
+final class TraceTreeNode {
+    static final int TEXT_CHARS_MAX = 256;
+
+    /** In the order in which nodes of the same time are shown. */
+    enum Kind implements LowerCaseEnum {
+        REQUEST,
+        EVENT,
+        JOB,
+        MESSAGE,
+        LOG
+    }
+
+    /** A node names its parent by an id, or by a span. {@code link} says which field has it. */
+    record Reference(String link, String name) {}
+
+    final Kind kind;
+    /** Equal for the same thing, if it is found twice. */
+    final String key;
+
+    final long timeMillis;
+    final ObjectNode json = SnakeCaseJson.object();
+    /** By these other nodes can name it. */
+    final List<String> names = new ArrayList<>();
+    /** The first one that exists is its parent. */
+    final List<Reference> parents = new ArrayList<>();
+
+    String correlationId = "";
+    String traceId = "";
+
+    TraceTreeNode(Kind kind, String key, String id, long timeMillis, String summary) {
+        this.kind = kind;
+        this.key = kind.text() + " " + key;
+        this.timeMillis = timeMillis;
+        json.put("kind", kind.text()).put("time_ms", timeMillis).put("failed", false);
+        json.put("summary", TextTruncation.abridge(summary, TEXT_CHARS_MAX));
+        if (!id.isEmpty()) {
+            json.put("id", id);
+            names.add(id);
+        }
+    }
+
+    /** Leaves out an empty text. */
+    TraceTreeNode text(String field, String value) {
+        if (!value.isEmpty()) {
+            json.put(field, TextTruncation.abridge(value, TEXT_CHARS_MAX));
+        }
+        return this;
+    }
+
+    TraceTreeNode status(String status, boolean failed) {
+        json.put("failed", failed);
+        return text("status", status);
+    }
+
+    TraceTreeNode correlation(String id) {
+        correlationId = TextTruncation.abridge(id, TEXT_CHARS_MAX);
+        return text("correlation_id", id);
+    }
+
+    TraceTreeNode cause(String id) {
+        return text("causation_id", id).below("causation", id);
+    }
+
+    TraceTreeNode below(String link, String name) {
+        if (!name.isEmpty()) {
+            parents.add(new Reference(link, TextTruncation.cut(name, 4 * TEXT_CHARS_MAX)));
+        }
+        return this;
+    }
+
+    /** It belongs to a trace, and has happened within this span. */
+    TraceTreeNode within(String trace, String span) {
+        traceId = trace;
+        return text("trace_id", trace).below("span", span.isEmpty() ? "" : spanName(trace, span));
+    }
+
+    /** The same from a header of W3C, which may be wrong or empty. */
+    TraceTreeNode within(String traceparent) {
+        Traceparent sent = Traceparent.of(traceparent);
+        return sent.isValid() ? within(sent.traceId(), sent.parentId()) : this;
+    }
+
+    static String spanName(String trace, String span) {
+        return "span " + trace + " " + span;
+    }
+}

@@ -1,0 +1,13 @@
+package io.synap.monitoring.window;
+
+/** A window's time interval. Immutable. */
+record RollupInterval(RollupResolution level, long startMs) {
+    long endMs() {
+        return startMs + level.millis;
+    }
+
+    /** The window of that level which contains this one. */
+    RollupInterval in(RollupResolution coarser) {
+        return new RollupInterval(coarser, coarser.floor(startMs));
+    }
+}

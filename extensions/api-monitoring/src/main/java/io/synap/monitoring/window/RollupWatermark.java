@@ -1,0 +1,45 @@
+package io.synap.monitoring.window;
+
+import java.time.Clock;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The watermark up to which windows may be closed. A closed window takes no record, so a clock that is a day ahead for
+ * a moment would make all records late until midnight. This time therefore follows a step forward only when that has
+ * lasted. Thread-safe.
+ */
+final class RollupWatermark {
+    private static final long STEP_MILLIS_MIN = TimeUnit.MINUTES.toMillis(1);
+    private static final long DOUBT_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    private final Clock clock;
+    /** The clock's offset from the elapsed time at the last sync. */
+    private long aheadMillis;
+    /** The elapsed time at that moment. */
+    private long lastSyncMillis;
+
+    RollupWatermark(Clock clock) {
+        this.clock = clock;
+        syncToClock();
+    }
+
+    private static long elapsedMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    /** Takes the clock as it is, and returns its time. */
+    synchronized long syncToClock() {
+        long now = clock.millis();
+        lastSyncMillis = elapsedMillis();
+        aheadMillis = now - lastSyncMillis;
+        return now;
+    }
+
+    /** Must be called regularly, so that it knows when a step has happened. */
+    synchronized long millis() {
+        long elapsed = elapsedMillis();
+        long expected = elapsed + aheadMillis;
+        boolean doubts = clock.millis() - expected > STEP_MILLIS_MIN && elapsed - lastSyncMillis < DOUBT_MILLIS;
+        return doubts ? expected : syncToClock();
+    }
+}

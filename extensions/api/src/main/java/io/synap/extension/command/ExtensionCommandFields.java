@@ -1,0 +1,30 @@
+package io.synap.extension.command;
+
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.string;
+
+import io.synap.protocol.command.Field;
+
+/** The fields that the commands of all extensions have in common. Immutable. */
+public final class ExtensionCommandFields {
+    // The rows before the offset are kept on the heap.
+    public static final Field OFFSET =
+            integer("offset", "The number of items to skip.").range(0, 10_000);
+    public static final Field PROJECT = string("project", "The id of the project.");
+    public static final Field ROW_CURSORS =
+            flag("row_cursors", "Add `metadata.row_cursors`: for each row, the cursor that continues after it.");
+    public static final Field SEARCH =
+            string("search", "Only items that contain all these words.").range(0, 256);
+    public static final Field ORDER_BY = string("order_by", "The field by which the items are ordered.");
+    public static final Field ORDER =
+            string("order", "The direction of the order.").oneOf("asc", "desc");
+    public static final Field LIMIT =
+            integer("limit", "The most items of a page; 100 by default.").range(1, 1000);
+    public static final Field CURSOR = string("cursor", "The cursor of the previous page.");
+    public static final Field FROM =
+            string("from", "Only entries from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field TO = string("to", "Only entries before this time.");
+
+    private ExtensionCommandFields() {}
+}

@@ -1,0 +1,26 @@
+package io.synap.jobs;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.protocol.command.Permission;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Omits reply fields that have no value, or that the caller may not read. Stateless. */
+final class JobReplyFieldFilter {
+    private JobReplyFieldFilter() {}
+
+    static @Nullable Long orNull(long millis) {
+        return millis == 0 || millis == CronExpression.NEVER ? null : millis;
+    }
+
+    /** A caller that may not read the type gets only these fields. */
+    static ObjectNode to(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
+        return request.caller().mayQueue(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
+    }
+
+    /** Removes nulls and empty texts. */
+    static ObjectNode compact(ObjectNode json) {
+        return json.removeIf(value -> value.isNull() || "".equals(value.textValue()));
+    }
+}

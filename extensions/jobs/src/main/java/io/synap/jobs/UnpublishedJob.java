@@ -1,0 +1,65 @@
+package io.synap.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.text.Sha256;
+import io.synap.extension.text.SnakeCaseJson;
+
+/**
+ * A run that is about to be published, with its message. Immutable.
+ *
+ * @param body as JSON
+ * @param dueMs when workers can receive it
+ */
+record UnpublishedJob(JobRun run, String body, long dueMs) {
+    /**
+     * Why a job is published. Texts are empty and the tick is 0 if there is none.
+     */
+    record Cause(
+            String schedule,
+            long tickMs,
+            String correlationId,
+            String causationId,
+            CompletionNotifier.Recipient recipient) {}
+
+    static UnpublishedJob of(String id, String type, JsonNode payload, Cause cause, long now, long dueMs) {
+        String correlation = cause.correlationId().isEmpty() ? id : cause.correlationId();
+        ObjectNode message = JobReplyFieldFilter.compact(SnakeCaseJson.object()
+                .put("id", id)
+                .put("type", type)
+                .put("created_ms", now)
+                .put("schedule", cause.schedule())
+                .put("tick_ms", JobReplyFieldFilter.orNull(cause.tickMs()))
+                .put(JobRun.CORRELATION, correlation)
+                .put(JobRun.CAUSATION, cause.causationId()));
+        byte[] body = SnakeCaseJson.write(message.set("payload", payload));
+        JobRun run = new JobRun(
+                id,
+                type,
+                cause.schedule(),
+                cause.tickMs(),
+                correlation,
+                cause.causationId(),
+                now,
+                Sha256.hex(body),
+                cause.recipient(),
+                JobRun.State.NEW);
+        return new UnpublishedJob(run, new String(body, UTF_8), dueMs);
+    }
+
+    /** The arguments of {@code queue.publish}. */
+    ObjectNode publication() {
+        ObjectNode json = SnakeCaseJson.object()
+                .put("queue", JobType.queue(run.type()))
+                .put("payload", body)
+                .put("delay_ms", Math.max(0, dueMs - run.createdMs()));
+        JobReplyFieldFilter.compact(json.putObject("headers")
+                .put(JobRun.ID, run.id())
+                .put(JobRun.CORRELATION, run.correlationId())
+                .put(JobRun.CAUSATION, run.causationId()));
+        return json;
+    }
+}

@@ -1,0 +1,45 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import org.jspecify.annotations.Nullable;
+
+/** A record count, with the first and last timestamps, and the first record as an example. Confined to one thread. */
+final class LogCountBucket {
+    long count;
+    long firstMillis = Long.MAX_VALUE;
+    long lastMillis = Long.MIN_VALUE;
+    /** The records of an event share this text. */
+    private String batch = "";
+
+    private int index;
+
+    void add(Found record) {
+        add(1, record.timeMillis(), record.timeMillis(), record.batch(), record.index());
+    }
+
+    LogCountBucket addAll(LogCountBucket other) {
+        add(other.count, other.firstMillis, other.lastMillis, other.batch, other.index);
+        return this;
+    }
+
+    /** Counts records of which only the times are known. */
+    void add(long records, long first, long last) {
+        add(records, first, last, "", 0);
+    }
+
+    private void add(long records, long first, long last, String ofBatch, int at) {
+        count += records;
+        lastMillis = Math.max(lastMillis, last);
+        if (first < firstMillis
+                || (first == firstMillis && (ofBatch.equals(batch) ? at < index : ofBatch.compareTo(batch) < 0))) {
+            firstMillis = first;
+            batch = ofBatch;
+            index = at;
+        }
+    }
+
+    @Nullable
+    String recordId() {
+        return batch.isEmpty() ? null : batch + "-" + index;
+    }
+}

@@ -1,0 +1,73 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Finds the missed runs of a periodic event, such as a daily backup. Its count alone is too small to be missed.
+ * Stateless.
+ */
+final class PeriodicLogGapDetector {
+    private static final int RUNS_MIN = 6;
+    /** Such a share of the pauses differs from the interval by at most a tenth. */
+    private static final double REGULAR = 0.75;
+    /** A run is missing after so many intervals. */
+    private static final double LATE = 1.25;
+
+    private PeriodicLogGapDetector() {}
+
+    /** @param around the counts of its source; nothing is missed after their end */
+    static List<AnomalyFinding> missedRuns(
+            LogCountSeries series, LogCountBucket[] cells, double[] around, AnomalyTimeWindows windows) {
+        List<LogCountBucket> runs = IntStream.range(0, cells.length)
+                .filter(window -> cells[window].count > 0 && (window == 0 || cells[window - 1].count == 0))
+                .mapToObj(window -> cells[window])
+                .toList();
+        if (runs.size() < RUNS_MIN || !series.isPattern() || series.isError()) {
+            return List.of();
+        }
+        int last = IntStream.range(0, around.length)
+                .filter(window -> around[window] > 0)
+                .max()
+                .orElse(around.length - 1);
+        long end = series.source != null && series.source.isFile()
+                ? Math.min(windows.endMillis(), windows.start(last + 1))
+                : windows.endMillis();
+        double[] pauses = IntStream.range(0, runs.size())
+                .mapToDouble(i ->
+                        (double) ((i + 1 < runs.size() ? runs.get(i + 1).firstMillis : end) - runs.get(i).firstMillis))
+                .toArray();
+        double interval = RobustStatistics.median(pauses);
+        long regular = Arrays.stream(pauses)
+                .filter(each -> Math.abs(each - interval) <= interval / 10)
+                .count();
+        // With a shorter interval, two runs can be in neighbouring windows and look like one.
+        if (interval < 3 * windows.widthMillis() || regular < Math.max(RUNS_MIN - 1, REGULAR * pauses.length)) {
+            return List.of();
+        }
+        // A pause that recurs, such as a weekend, belongs to the schedule.
+        double longPause = Arrays.stream(pauses).sorted().toArray()[pauses.length - 2];
+        double threshold = LATE * Math.max(interval, longPause);
+        List<AnomalyFinding> found = new ArrayList<>();
+        for (int i = 0; i < pauses.length; i++) {
+            if (pauses[i] > threshold) {
+                LogCountBucket run = runs.get(i);
+                found.add(series.finding(
+                        Kind.SILENCE,
+                        run.lastMillis + 1,
+                        run.firstMillis + (long) pauses[i],
+                        new Measure(Math.sqrt(pauses[i] / threshold), 0, pauses[i] / interval, threshold / interval),
+                        run,
+                        "The pattern comes every " + AnomalyTextFormat.duration(interval) + ", and did not come for "
+                                + AnomalyTextFormat.duration(pauses[i]) + "; the threshold is "
+                                + AnomalyTextFormat.number(threshold / interval)
+                                + " intervals, a quarter more than its other pauses."));
+            }
+        }
+        return found;
+    }
+}

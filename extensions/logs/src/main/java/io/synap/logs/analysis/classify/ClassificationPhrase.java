@@ -1,0 +1,58 @@
+package io.synap.logs.analysis.classify;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
+
+/**
+ * Consecutive words in a line, with at most one gap. Immutable.
+ *
+ * @param text as a rule has it
+ * @param tail the words after the gap
+ */
+record ClassificationPhrase(@JsonValue String text, List<String> head, List<String> tail) {
+    private static final int WORDS_MAX = 12;
+    private static final int GAP_WORDS_MAX = 4;
+
+    /** @throws IllegalArgumentException with a message for the user */
+    static ClassificationPhrase of(String text) {
+        String[] parts = text.split("\\.\\.\\.", -1);
+        List<String> head = new NormalizedWords(parts[0]).all();
+        List<String> tail = parts.length > 1 ? new NormalizedWords(parts[1]).all() : List.of();
+        if (parts.length > 2
+                || head.isEmpty()
+                || (parts.length == 2 && tail.isEmpty())
+                || head.size() + tail.size() > WORDS_MAX) {
+            throw new IllegalArgumentException(
+                    "a phrase has 1 to " + WORDS_MAX + " words, and at most one ... between them");
+        }
+        return new ClassificationPhrase(text, head, tail);
+    }
+
+    /** The index after its last word if it starts at this word; else -1. */
+    int end(NormalizedWords words, int start) {
+        if (!isAt(head, words, start)) {
+            return -1;
+        }
+        int after = start + head.size();
+        for (int at = after; at <= after + GAP_WORDS_MAX; at++) {
+            if (isAt(tail, words, at)) {
+                return at + tail.size();
+            }
+        }
+        return -1;
+    }
+
+    private static boolean isAt(List<String> wanted, NormalizedWords words, int start) {
+        if (start + wanted.size() > words.count()) {
+            return false;
+        }
+        for (int i = 0; i < wanted.size(); i++) {
+            String word = wanted.get(i);
+            if (!word.equals(words.get(start + i))
+                    && !(word.endsWith("xx") && word.equals(words.statusClass(start + i)))) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,41 @@
+package io.synap.logs.analysis.classify;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The kind of cause of an error. */
+public enum LogErrorCategory {
+    /** The pattern reports no error. */
+    NONE,
+    /** A defect or an unexpected state in a program. */
+    CODE,
+    /** The operator's machines and network. */
+    INFRASTRUCTURE,
+    /** Settings, permissions, missing files and versions. */
+    CONFIGURATION,
+    /** The services of others, and clients and users. */
+    EXTERNAL;
+
+    /** In their order. */
+    public static final List<String> TEXTS =
+            Stream.of(values()).map(LogErrorCategory::text).toList();
+
+    static final String CHOICES = "code, infrastructure, configuration, external or none";
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+
+    /** As it is stored and shown. */
+    @JsonValue
+    public String text() {
+        return text;
+    }
+
+    static Optional<LogErrorCategory> of(String text) {
+        return Stream.of(values())
+                .filter(each -> each.text.equalsIgnoreCase(text))
+                .findFirst();
+    }
+}

@@ -1,0 +1,37 @@
+package io.synap.logs.analysis.classify;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** An error's severity, in ascending order. */
+public enum LogErrorSeverity {
+    /** The pattern reports no error. */
+    NONE,
+    LOW,
+    MEDIUM,
+    HIGH,
+    CRITICAL;
+
+    /** In their order. */
+    public static final List<String> TEXTS =
+            Stream.of(values()).map(LogErrorSeverity::text).toList();
+
+    static final String CHOICES = "low, medium, high or critical";
+
+    private final String text = name().toLowerCase(Locale.ROOT);
+
+    /** As it is stored and shown. */
+    @JsonValue
+    public String text() {
+        return text;
+    }
+
+    static Optional<LogErrorSeverity> ofError(String text) {
+        return Stream.of(values())
+                .filter(each -> each != NONE && each.text.equalsIgnoreCase(text))
+                .findFirst();
+    }
+}

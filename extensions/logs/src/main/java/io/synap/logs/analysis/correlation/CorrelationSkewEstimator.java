@@ -1,0 +1,118 @@
+package io.synap.logs.analysis.correlation;
+
+import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
+import io.synap.logs.analysis.anomaly.RobustStatistics;
+import java.util.Arrays;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a skew by cross-correlation: among all differences between the times of two logs, one is far more frequent than its
+ * neighbours. A shared periodicity gives a wide hill and a timer gives many peaks; neither counts. Immutable.
+ */
+final class CorrelationSkewEstimator {
+    private static final int DIFFERENCES_MAX = 400_000;
+    private static final int MATCHES_MIN = 5;
+    /** A peak is compared with so many of its widths on each side. */
+    private static final int SURROUNDINGS = 8;
+    /** The false positive rate for two unrelated logs. */
+    private static final double CHANCE = 1e-4;
+
+    private static final long WIDTH_MILLIS_MIN = 8;
+    private static final long WIDTH_MILLIS_MAX = 32_768;
+
+    /** @param score at least 1 if chance does not explain it */
+    private record Peak(long offsetMillis, long widthMillis, int count, double background, double score) {}
+
+    private static final Peak NO_PEAK = new Peak(0, 0, 0, 0, 0);
+
+    private final long skewMillisMax;
+
+    CorrelationSkewEstimator(long skewMillisMax) {
+        this.skewMillisMax = skewMillisMax;
+    }
+
+    /** @param stepMillis the precision of the times */
+    @Nullable
+    ClockSkew against(long[] base, long[] own, long stepMillis) {
+        Peak best = NO_PEAK;
+        for (long width = Math.max(WIDTH_MILLIS_MIN, 2 * stepMillis); width <= WIDTH_MILLIS_MAX; width *= 4) {
+            // A burst counts once.
+            long[] differences = differences(
+                    TimestampBuffer.onsets(base, 2 * width),
+                    TimestampBuffer.onsets(own, 2 * width),
+                    skewMillisMax + (SURROUNDINGS + 1) * width);
+            Peak peak = peak(differences, width, NO_PEAK);
+            // A wider peak says less, so it must explain clearly more events.
+            if (peak.score() > Math.max(1, best.score()) && peak.count() - peak.background() > 1.3 * best.count()) {
+                Peak rival = peak(differences, width, peak);
+                best = rival.count() - rival.background() < (peak.count() - peak.background()) / 2
+                                || rival.score() < 0.5
+                        ? peak
+                        : best;
+            }
+        }
+        return best.equals(NO_PEAK)
+                ? null
+                : new ClockSkew(
+                        best.offsetMillis(),
+                        best.widthMillis() + stepMillis,
+                        "cross_correlation",
+                        best.count(),
+                        best.count() + " events are " + AnomalyTextFormat.duration((double) best.offsetMillis())
+                                + " apart where chance gives " + AnomalyTextFormat.number(best.background())
+                                + "; this includes any delay between cause and effect.");
+    }
+
+    /** Ascending. If there are too many, only some times of the base are used. */
+    private static long[] differences(long[] base, long[] own, long reach) {
+        long all = Arrays.stream(base)
+                .map(each ->
+                        TimestampBuffer.indexFrom(own, each + reach) - TimestampBuffer.indexFrom(own, each - reach))
+                .sum();
+        long[] used = TimestampBuffer.sample(
+                base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, all)));
+        LongStream differences = Arrays.stream(used)
+                .flatMap(each -> Arrays.stream(
+                                own,
+                                TimestampBuffer.indexFrom(own, each - reach),
+                                TimestampBuffer.indexFrom(own, each + reach))
+                        .map(other -> other - each));
+        long[] sorted = differences.limit(2L * DIFFERENCES_MAX).toArray();
+        Arrays.sort(sorted);
+        return sorted;
+    }
+
+    /** The highest one that is not near the given one. */
+    private Peak peak(long[] differences, long width, Peak besides) {
+        double logOdds = Math.log(Math.max(1, 4.0 * (double) skewMillisMax / (double) width) / CHANCE);
+        Peak best = NO_PEAK;
+        for (int from = 0, to = 0, before = 0, after = 0; from < differences.length; from++) {
+            long start = differences[from];
+            to = advance(differences, to, start + width);
+            before = advance(differences, before, start - SURROUNDINGS * width);
+            after = advance(differences, after, start + (SURROUNDINGS + 1) * width);
+            int count = to - from;
+            long middle = differences[from + count / 2];
+            double background = (Math.max(from - before, after - to) + 1.0) / SURROUNDINGS;
+            boolean isNear = besides.count() > 0 && Math.abs(middle - besides.offsetMillis()) <= 3 * width;
+            if (count >= MATCHES_MIN && count > 1.2 * background && Math.abs(middle) <= skewMillisMax && !isNear) {
+                // The background is an estimate too.
+                double mean = (count + SURROUNDINGS * background) / (SURROUNDINGS + 1);
+                double score = (RobustStatistics.surprise(count, mean)
+                                + SURROUNDINGS * RobustStatistics.surprise(background, mean))
+                        / logOdds;
+                best = score > best.score() ? new Peak(middle, width, count, background, score) : best;
+            }
+        }
+        return best;
+    }
+
+    private static int advance(long[] sorted, int from, long value) {
+        int next = from;
+        while (next < sorted.length && sorted[next] < value) {
+            next++;
+        }
+        return next;
+    }
+}

@@ -1,0 +1,266 @@
+package io.synap.logs.analysis.report;
+
+import static io.synap.extension.command.ExtensionCommandFields.CURSOR;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.CANCEL_ONLY;
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.COUNT;
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.EARLIER;
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.REFRESH;
+import static io.synap.logs.descriptor.LogCommandFields.DELETED;
+import static io.synap.logs.descriptor.LogCommandFields.HARD;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.command.CompletionNotifier;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.LogScanExecutor;
+import io.synap.logs.descriptor.LogAnalysisDescriptors;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.store.AnalysisRetention;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Starts, lists, shows, compares and deletes analyses. Thread-safe. */
+public final class LogAnalysisCommands {
+    private static final int NAME_CHARS_MAX = 200;
+    /** The first page of a list is found among so many latest analyses, if they are enough. */
+    private static final int LATEST_MAX = 2000;
+
+    private static final Duration WAIT = Duration.ofSeconds(20);
+    /** Each holds one of the threads that also accept lines. */
+    private static final int WAITING_MAX = 4;
+
+    private final LogProjectStore store;
+    private final CompletionNotifier reports;
+    private final LogScanExecutor calculations;
+    private final Semaphore waiting = new Semaphore(WAITING_MAX);
+    private volatile @Nullable LogAnalysisRunner runner;
+
+    public LogAnalysisCommands(LogProjectStore store, CompletionNotifier reports, LogScanExecutor calculations) {
+        this.calculations = calculations;
+        this.reports = reports;
+        this.store = store;
+    }
+
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::accept);
+        handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
+        handlers.add(LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))));
+        handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::delete);
+        handlers.add(LogAnalysisDescriptors.COMPARE_ANALYSES, this::compare);
+        handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
+    }
+
+    /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
+    public synchronized void start() {
+        if (runner == null) {
+            runner = new LogAnalysisRunner(store, reports, calculations);
+        }
+    }
+
+    public synchronized void stop() {
+        if (runner != null) {
+            runner.close();
+            runner = null;
+        }
+    }
+
+    /**
+     * An analysis' final status; empty until it ends. It waits for the server.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, ANALYSIS_NOT_FOUND
+     */
+    public Optional<AnalysisStatusEvent> endOf(AnalysisId id) {
+        AnalysisMetadata analysis = find(id);
+        return analysis.hasEnded() ? Optional.of(AnalysisStatusEvent.end(id, Optional.of(analysis))) : Optional.empty();
+    }
+
+    private LogAnalysisRunner runner() {
+        LogAnalysisRunner present = runner;
+        if (present == null) {
+            throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
+        }
+        return present;
+    }
+
+    private static AnalysisId id(ExtensionRequest request) {
+        return AnalysisId.parse(request.text(ID), request.project());
+    }
+
+    private AnalysisMetadata find(AnalysisId id) {
+        return LogAnalysisStore.of(store, id.project()).get(id);
+    }
+
+    private ObjectNode row(AnalysisMetadata analysis) {
+        LogAnalysisRunner present = runner;
+        return analysis.json(present == null ? 0 : present.percent(analysis.id()));
+    }
+
+    private ObjectNode shown(AnalysisMetadata analysis) {
+        AnalysisMetadata.Outcome outcome = analysis.state().outcome();
+        return outcome == null
+                ? row(analysis)
+                : row(analysis)
+                        .set(
+                                "result",
+                                new LogAnalysisStore(store, analysis.project()).report(outcome, ObjectNode.class));
+    }
+
+    private ExtensionReply accept(ExtensionRequest request) {
+        // The answer can be a result.
+        request.caller().require(Permission.READ, request.project());
+        LogProjectRooms rooms = store.rooms(request.project());
+        String name = request.name(NAME, NAME_CHARS_MAX);
+        boolean waits = request.flag(LogAnalysisDescriptors.WAIT);
+        LogAnalysisScope scope = LogAnalysisScope.of(request, store);
+        RoomInfo backlog = rooms.backlog();
+        // A project without lines has no checkpoint that reaches the end of its input.
+        long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
+        String fingerprint = scope.fingerprint(store, rooms, inputEnd);
+        LogAnalysisStore analysisStore = new LogAnalysisStore(store, rooms.project());
+        Optional<AnalysisMetadata> same =
+                request.flag(REFRESH) ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
+        if (same.isPresent()) {
+            AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
+                    .report(reports, request.caller().recipient());
+            store.counters().analysisEnded("cached");
+            return ExtensionReply.of(200, shown(same.get()).put("cached", true));
+        }
+        AnalysisMetadata analysis = new AnalysisMetadata(
+                analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
+        RunningLogAnalysis job = runner().accept(analysis, request.caller().recipient());
+        if (waits && waiting.tryAcquire()) {
+            try {
+                job.await(WAIT);
+            } finally {
+                waiting.release();
+            }
+            analysis = analysisStore.find(job.id()).orElse(analysis);
+        }
+        return ExtensionReply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
+    }
+
+    private ExtensionReply list(ExtensionRequest request) {
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
+        LogAnalysisStore.Usage use = analysisStore.use();
+        boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
+        JsonNode page = null;
+        if (isFirstPage && !request.flag(COUNT) && use.count() > LATEST_MAX) {
+            page = latestPage(request, analysisStore);
+        }
+        page = page == null ? page(request, analysisStore.from(0)) : page;
+        AnalysisRetention limits = store.settings().analyses();
+        page.withObjectProperty("metadata")
+                .putObject("kept")
+                .put("count", use.count())
+                .put("count_max", limits.countMax())
+                .put("bytes", use.bytes())
+                .put("bytes_max", limits.bytesMax());
+        return ExtensionReply.of(page);
+    }
+
+    /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
+    private @Nullable JsonNode latestPage(ExtensionRequest request, LogAnalysisStore analysisStore) {
+        long from = Math.max(0, analysisStore.end() - LATEST_MAX);
+        JsonNode page = page(request, analysisStore.from(from));
+        if (!page.path("metadata").hasNonNull("cursor")
+                || page.path("data")
+                        .valueStream()
+                        .anyMatch(
+                                row -> AnalysisId.parse(row.path("id").asText()).offset() < from)) {
+            return null;
+        }
+        page.withObjectProperty("metadata").putNull("total");
+        return page;
+    }
+
+    private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
+        boolean deleted = request.flag(DELETED);
+        Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
+        return AnalysisMetadata.FIELDS.answer(request, rows, this::row).json();
+    }
+
+    private ExtensionReply delete(ExtensionRequest request) {
+        boolean hard = request.flag(HARD);
+        boolean cancelsOnly = request.flag(CANCEL_ONLY);
+        if (hard && cancelsOnly) {
+            throw ExtensionRequest.invalid("hard and cancel_only exclude each other");
+        }
+        AnalysisId id = id(request);
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, id.project());
+        LogAnalysisRunner present = runner();
+        long now = store.nowMillis();
+        AnalysisMetadata after = analysisStore
+                .change(id, before -> {
+                    if (before.deletedMs() != 0 && !hard) {
+                        throw AnalysisId.notFound(id.text());
+                    }
+                    return before.hasEnded() && !cancelsOnly
+                            ? before.deleted(now)
+                            : before.ended(AnalysisMetadata.CANCELLED, "it was cancelled", null, now);
+                })
+                .orElseThrow(() -> AnalysisId.notFound(id.text()));
+        present.ended(id, Optional.of(after));
+        if (hard) {
+            analysisStore.remove(id);
+        }
+        return ExtensionReply.of(SnakeCaseJson.object()
+                .put("id", id.text())
+                .put("status", after.status())
+                .put("deleted", hard || after.deletedMs() != 0)
+                .put("removed", hard));
+    }
+
+    private ExtensionReply compare(ExtensionRequest request) {
+        AnalysisMetadata later = find(id(request));
+        LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
+        AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
+        AnalysisMetadata earlier = request.has(EARLIER)
+                ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
+                : analysisStore
+                        .before(later)
+                        .orElseThrow(() -> new SynapException(
+                                ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
+        UnaryOperator<String> presentId = new StoredPatternReader(store.rooms(request.project())).presentIds();
+        return ExtensionReply.of(AnalysisComparison.of(
+                later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
+    }
+
+    private ExtensionReply metrics(ExtensionRequest request) {
+        AnalysisId id = AnalysisId.parse(request.text(ID));
+        request.caller().require(Permission.READ, id.project());
+        AnalysisMetadata analysis = find(id);
+        ObjectNode shown = shown(analysis);
+        JsonNode report = shown.path("result");
+        ObjectNode json = shown.retain("id", "project", "status");
+        json.set("summary", report.get("summary"));
+        json.set("quality", report.get("quality"));
+        AnalysisMetadata.State state = analysis.state();
+        long end = analysis.hasEnded() ? state.endedMs() : store.nowMillis();
+        long start = state.startedMs() == 0 ? end : state.startedMs();
+        AnalysisMetadata.Outcome outcome = state.outcome();
+        json.putObject("performance")
+                .put("queued_ms", Math.max(0, start - analysis.createdMs()))
+                .put("running_ms", Math.max(0, end - start))
+                .put("attempts", state.attempts())
+                .put("records_per_second", outcome == null ? null : outcome.records() * 1000 / Math.max(1, end - start))
+                .put("stored_bytes", outcome == null ? null : outcome.bytes());
+        return ExtensionReply.of(json);
+    }
+}

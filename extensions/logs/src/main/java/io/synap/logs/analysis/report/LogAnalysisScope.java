@@ -1,0 +1,107 @@
+package io.synap.logs.analysis.report;
+
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.FILE;
+import static io.synap.logs.descriptor.LogAnalysisDescriptors.ROOM;
+import static io.synap.logs.descriptor.LogCommandFields.SOURCE;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.MiningCheckpoint;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * An analysis' input: a file, a room, or else all records of its project. Immutable.
+ *
+ * @param filters on the records, ordered by name
+ */
+record LogAnalysisScope(String file, String room, ObjectNode filters) {
+    private static final int BYTES_MAX = 4096;
+    private static final Set<String> NO_FILTERS = Set.of("project", "file", "room", "name", "refresh", "wait");
+
+    /** Checks that it exists, and that the caller may read it. */
+    static LogAnalysisScope of(ExtensionRequest request, LogProjectStore store) {
+        ObjectNode filters = SnakeCaseJson.object();
+        request.arguments()
+                .propertyStream()
+                .filter(each ->
+                        !NO_FILTERS.contains(each.getKey()) && !each.getValue().isNull())
+                .sorted(Map.Entry.comparingByKey())
+                .forEach(each -> filters.set(each.getKey(), each.getValue()));
+        LogAnalysisScope scope = new LogAnalysisScope(request.text(FILE, ""), request.text(ROOM, ""), filters);
+        if (SnakeCaseJson.write(scope).length > BYTES_MAX) {
+            throw ExtensionRequest.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
+        }
+        var _ = LogRecordQuery.filter(filters);
+        request.checkRange();
+        if (request.has(FILE) && (request.has(ROOM) || request.has(SOURCE))) {
+            throw ExtensionRequest.invalid("an analysis of a file has no room and no source");
+        }
+        if (request.has(FILE)) {
+            var _ = scope.storedFile(store, request.project());
+        }
+        if (request.has(ROOM)) {
+            if (scope.room().isEmpty() || scope.room().startsWith(ReservedNames.PREFIX)) {
+                throw ExtensionRequest.invalid(
+                        "room must name a room that does not start with " + ReservedNames.PREFIX);
+            }
+            request.caller().requireRoom(scope.room());
+        }
+        return scope;
+    }
+
+    String kind() {
+        return !file.isEmpty() ? "file" : !room.isEmpty() ? "room" : "range";
+    }
+
+    /** @throws SynapException FILE_NOT_FOUND */
+    UploadedFileMetadata storedFile(LogProjectStore store, String project) {
+        return store.metadata()
+                .find(UploadedFileMetadata.KIND, project, LogProjectStore.checkId("file", file))
+                .filter(found -> found.deletedMillis() == 0)
+                .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + file + "'"));
+    }
+
+    /**
+     * Changes with everything that a result depends on. For a file, further lines of other sources do not count.
+     *
+     * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
+     */
+    String fingerprint(LogProjectStore store, LogProjectRooms rooms, long inputEnd) {
+        RoomInfo read = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();
+        List<Object> parts = new ArrayList<>(
+                List.of(this, store.metadata().project(rooms.project()).timeZone()));
+        rooms.classes().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
+        if (!room.isEmpty()) {
+            parts.add(version(read));
+        } else if (file.isEmpty()) {
+            parts.add(List.of(version(read), inputEnd, rooms.checkpoint().remineOffset()));
+            parts.add(new TreeSet<>(UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())));
+        } else {
+            UploadedFileMetadata stored = storedFile(store, rooms.project());
+            MiningCheckpoint last = rooms.checkpoint();
+            // The retention removes the oldest records, so it has not reached the file while older ones are there.
+            boolean isWhole = read.oldest()
+                    .filter(oldest -> oldest.toEpochMilli() < stored.createdMillis())
+                    .isPresent();
+            parts.add(List.of(stored, last.controlOffset(), last.remineOffset(), isWhole ? -1 : read.firstOffset()));
+        }
+        return SnakeCaseJson.digest(parts.toArray()).substring(0, 24);
+    }
+
+    private static List<Long> version(RoomInfo room) {
+        return List.of(room.epoch(), room.nextOffset(), room.length());
+    }
+}

@@ -1,0 +1,255 @@
+package io.synap.logs.analysis.report;
+
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.AnalysisRetention;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+
+/**
+ * The analyses of a project and their results, in two compacted rooms that exist from its first analysis on. Nothing of them stays
+ * on the heap. Its methods wait for the server. Thread-safe.
+ */
+final class LogAnalysisStore {
+    /** A repeated request is looked for among so many latest analyses. */
+    private static final int RECENT_MAX = 1000;
+
+    /** Most searches end within the first page. */
+    private static final int FIRST_PAGE_EVENTS = 8;
+
+    private static final int PAGE_EVENTS = 250;
+
+    /** A change reads and writes under the lock of its id. */
+    private static final List<Object> LOCKS =
+            Stream.generate(Object::new).limit(64).toList();
+
+    /** The storage usage. */
+    record Usage(long count, long bytes) {}
+
+    private final LogProjectStore store;
+    private final String project;
+    private final CompactedTable analyses;
+    private final CompactedTable results;
+
+    LogAnalysisStore(LogProjectStore store, String project) {
+        this.store = store;
+        this.project = project;
+        LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
+        analyses = rooms.analyses();
+        results = rooms.results();
+    }
+
+    /** @throws SynapException PROJECT_NOT_FOUND */
+    static LogAnalysisStore of(LogProjectStore store, String project) {
+        return new LogAnalysisStore(store, store.metadata().project(project).id());
+    }
+
+    Usage use() {
+        return analyses.infoIfExists()
+                .map(room -> new Usage(
+                        room.length(),
+                        room.bytes()
+                                + results.infoIfExists().map(RoomInfo::bytes).orElse(0L)))
+                .orElse(new Usage(0, 0));
+    }
+
+    /** @throws SynapException LIMIT_REACHED */
+    AnalysisId newId() {
+        AnalysisRetention limits = store.settings().analyses();
+        Usage use = use();
+        if (use.count() >= limits.countMax() || use.bytes() >= limits.bytesMax()) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a project keeps at most " + limits.countMax() + " analyses (logs.analyses_max) with "
+                            + limits.bytesMax() + " bytes (logs.analyses_bytes_max); delete some with hard=true");
+        }
+        if (use.count() == 0) {
+            store.metadata().addToProject(project, () -> {
+                results.create();
+                analyses.create();
+            });
+        }
+        return AnalysisId.create(project, end());
+    }
+
+    /** Returns when it and all earlier events of log analysis are on disk. */
+    void put(AnalysisMetadata analysis) {
+        analyses.durable().put(analysis.id(), analysis);
+    }
+
+    Optional<AnalysisMetadata> find(AnalysisId id) {
+        return event(id).map(LogAnalysisStore::read);
+    }
+
+    private Optional<RoomEvent<byte[]>> event(AnalysisId id) {
+        for (long from = id.offset(); ; ) {
+            long end = end();
+            if (from >= end) {
+                return Optional.empty();
+            }
+            Optional<RoomEvent<byte[]>> found = events(From.offset(from), false)
+                    .filter(event -> event.key().orElse("").equals(id.text()))
+                    .findFirst();
+            if (found.isPresent()) {
+                return found;
+            }
+            // A change during the search has moved it behind the end.
+            from = end;
+        }
+    }
+
+    /** The latest change first. One that changes during the reading can be missing. */
+    private Stream<RoomEvent<byte[]>> latestEvents() {
+        return events(From.last(), true);
+    }
+
+    /** One that changes during the reading can appear again later, and then that form counts. */
+    Stream<AnalysisMetadata> from(long offset) {
+        return events(From.offset(offset), false).map(LogAnalysisStore::read);
+    }
+
+    long end() {
+        return analyses.infoIfExists().map(RoomInfo::nextOffset).orElse(0L);
+    }
+
+    /** Those that are completed and not deleted, the one that ended last first. */
+    Stream<AnalysisMetadata> completed() {
+        return latestEvents()
+                .map(LogAnalysisStore::read)
+                .filter(each -> each.deletedMs() == 0 && each.state().outcome() != null);
+    }
+
+    /** @throws SynapException ANALYSIS_NOT_FOUND, also if it is deleted */
+    AnalysisMetadata get(AnalysisId id) {
+        return find(id).filter(found -> found.deletedMs() == 0).orElseThrow(() -> AnalysisId.notFound(id.text()));
+    }
+
+    /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
+    Optional<AnalysisMetadata> before(AnalysisMetadata later) {
+        long offset = AnalysisId.parse(later.id()).offset();
+        return completed()
+                .filter(each -> AnalysisId.parse(each.id()).offset() < offset
+                        && each.scope().kind().equals(later.scope().kind())
+                        && each.scope().room().equals(later.scope().room()))
+                .findFirst();
+    }
+
+    /** A completed analysis of the same records. */
+    Optional<AnalysisMetadata> withFingerprint(String fingerprint) {
+        return latestEvents()
+                .limit(RECENT_MAX)
+                // Searching the text is much faster than parsing it.
+                .filter(event -> new String(event.value(), StandardCharsets.ISO_8859_1).contains(fingerprint))
+                .map(LogAnalysisStore::read)
+                .filter(each -> each.deletedMs() == 0
+                        && each.state().outcome() != null
+                        && each.state().outcome().fingerprint().equals(fingerprint))
+                .findFirst();
+    }
+
+    private Stream<RoomEvent<byte[]>> events(From from, boolean backwards) {
+        return analyses.scan(new ReadOptions(from, FIRST_PAGE_EVENTS, Duration.ZERO, backwards), PAGE_EVENTS);
+    }
+
+    private static AnalysisMetadata read(RoomEvent<byte[]> event) {
+        return SnakeCaseJson.read(event.value(), AnalysisMetadata.class);
+    }
+
+    /** Returns the analysis after the change; empty if it does not exist. */
+    Optional<AnalysisMetadata> change(AnalysisId id, UnaryOperator<AnalysisMetadata> change) {
+        synchronized (lock(id)) {
+            return find(id).map(before -> {
+                AnalysisMetadata after = change.apply(before);
+                if (!after.equals(before)) {
+                    put(after);
+                }
+                return after;
+            });
+        }
+    }
+
+    /** Removes an analysis that has ended. Its results go first, so that a repeated request completes a removal. */
+    void remove(AnalysisId id) {
+        synchronized (lock(id)) {
+            event(id).ifPresent(event -> {
+                AnalysisMetadata.Outcome outcome = read(event).state().outcome();
+                if (outcome != null) {
+                    results.removeIfPresent(outcome.offset());
+                    results.removeIfPresent(outcome.offset() + 1);
+                }
+                analyses.durable().remove(event.offset());
+            });
+        }
+    }
+
+    private static Object lock(AnalysisId id) {
+        return LOCKS.get(Math.floorMod(id.text().hashCode(), LOCKS.size()));
+    }
+
+    /** Stores the result within a {@link #change}. It replaces that of an attempt that was interrupted. */
+    AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
+        byte[] report = deflated(result.report());
+        byte[] inventory = deflated(result.inventory());
+        long offset = results.publishAll(List.of(
+                        NewEvent.of(report).key(id), NewEvent.of(inventory).key(id + "/inventory")))
+                .getFirst()
+                .offset();
+        AnalysisReport.Summary summary = result.report().summary();
+        return new AnalysisMetadata.Outcome(
+                summary.partial() == null ? fingerprint : "",
+                offset,
+                (long) report.length + inventory.length,
+                summary.records(),
+                summary.errors(),
+                summary.anomalies(),
+                result.report().quality().score());
+    }
+
+    <T> T report(AnalysisMetadata.Outcome outcome, Class<T> form) {
+        return inflated(outcome.offset(), form);
+    }
+
+    AnalysisComparisonInput inventory(AnalysisMetadata.Outcome outcome) {
+        return inflated(outcome.offset() + 1, AnalysisComparisonInput.class);
+    }
+
+    private static byte[] deflated(Object value) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(bytes)) {
+            out.write(SnakeCaseJson.write(value));
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return bytes.toByteArray();
+    }
+
+    private <T> T inflated(long offset, Class<T> type) {
+        byte[] stored = results.get(offset).value();
+        try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(stored))) {
+            return SnakeCaseJson.read(in.readAllBytes(), type);
+        } catch (IOException damaged) {
+            throw new UncheckedIOException(damaged);
+        }
+    }
+}

@@ -1,0 +1,302 @@
+package io.synap.logs.assistant;
+
+import io.synap.extension.redaction.InvisibleCharacterFilter;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.analysis.classify.LogErrorCategory;
+import io.synap.logs.analysis.classify.PatternClassification;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
+import io.synap.logs.analysis.report.AnalysisComparisonInput;
+import io.synap.logs.analysis.report.AnalysisReport;
+import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.assistant.ai.AiGateway;
+import io.synap.logs.assistant.context.AnalysisPromptContext;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.query.semantic.LogMessageTerms;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectStore;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Gathers the evidence for one query. Confined to one thread, which may wait. */
+final class AssistantEvidenceCollector {
+
+    private static final int PROBLEMS_MAX = 5;
+    private static final int SEVERE_MAX = 3;
+    private static final int MATCHES_MAX = 3;
+    private static final int CANDIDATES_MAX = 20;
+    private static final int FINDINGS_MAX = 3;
+    private static final int ENTRIES_MAX = 2;
+    private static final int QUESTIONS_MAX = 3;
+    private static final int SEARCH_CHARS_MAX = 1000;
+
+    /** Of the similarity of the best match. */
+    private static final double SIMILARITY_SHARE_MIN = 0.6;
+
+    /** The share of the words of a question, or their synonyms, from which a pattern fits it as a whole. */
+    private static final double WORDS_SHARE_MIN = 0.5;
+
+    private static final Pattern PATTERN_ID = Pattern.compile("\\bp[0-9a-f]{16}\\b");
+    private static final Pattern SLOW =
+            Pattern.compile("(?i)\\b(?:slow|latenc|bottleneck|duration|performance|so long)\\w*");
+    private static final Pattern UNUSUAL =
+            Pattern.compile("(?i)\\b(?:unusual|anomal|spike|burst|strange|changed|sudden)\\w*");
+    private static final Pattern RELATED = Pattern.compile("(?i)\\b(?:correlat|related|together|root cause)\\w*");
+
+    private static final Pattern FREQUENT =
+            Pattern.compile("(?i)\\b(?:most (?:frequent\\w*|common|often)|top|noisiest)\\b");
+    private static final Pattern BEGINNING = Pattern.compile(
+            "(?i)\\b(?:when\\b.{0,80}\\b(?:start|beg[aiu]n)\\w*|since when|earliest|(?:came|happened|failed) first)");
+    private static final Pattern HEALTH = Pattern.compile("(?i)\\b(?:healthy|ok|okay|fine|all right)\\b");
+    private static final Pattern SUCCESS = Pattern.compile("(?i)\\bsucce");
+    private static final Pattern WHY = Pattern.compile("(?i)\\b(?:why|fail|error|problem|wrong|cause)");
+
+    /** Words that questions about any subject have. */
+    private static final Pattern ASKING = Pattern.compile(
+            "(?i)\\b(?:fix|solve|check|happen(?:s|ed|ing)?|explain|summar\\w+|overview|cause[sd]?|mean|should"
+                    + "|first|next|logs|log(?! (?:in|on|out)\\b)|analysis|tell|more|please|worst|important|main"
+                    + "|wrong|went|going|anything|everything|start(?:ed)?|beg[aiu]n|since|earliest|often|many"
+                    + "|look|errors?|warnings|problems?|issues?)\\b");
+
+    private final LogProjectStore store;
+    private final SemanticPatternSearch meaning;
+    private final KnowledgeSuggester knowledge;
+    private final AssistantQuery query;
+    private final AnalysisPromptContext context;
+    private final PatternClassifier classifier;
+
+    AssistantEvidenceCollector(
+            LogProjectStore store, SemanticPatternSearch meaning, KnowledgeSuggester knowledge, AssistantQuery query) {
+        this.store = store;
+        this.meaning = meaning;
+        this.knowledge = knowledge;
+        this.query = query;
+        context = AnalysisPromptContext.of(store, query.project(), query.analysis());
+        classifier = PatternClassifier.of(store, query.project());
+    }
+
+    AssistantEvidence evidence() {
+        if (query.isNarrow()) {
+            TopPattern one = query.text().isEmpty() && query.analysis().isEmpty()
+                    ? stored(query.patternId())
+                    : query.text().isEmpty() ? pattern(query.patternId()) : pasted();
+            return about(List.of(one), "", AssistantEvidence.Choice.ASKED);
+        }
+        // A question such as "how do I fix it?" has the subject of an earlier one.
+        return query.messages().reversed().stream()
+                .filter(AiGateway.Message::fromUser)
+                .limit(QUESTIONS_MAX)
+                .flatMap(each ->
+                        fitting(TextTruncation.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX))
+                                .stream())
+                .findFirst()
+                .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
+    }
+
+    /** Empty if the question names no subject. */
+    private Optional<AssistantEvidence> fitting(String question) {
+        List<String> ids = PATTERN_ID
+                .matcher(question)
+                .results()
+                .map(MatchResult::group)
+                .distinct()
+                .limit(MATCHES_MAX)
+                .toList();
+        if (!ids.isEmpty()) {
+            return Optional.of(about(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
+        }
+        String subject = question;
+        for (Pattern words : List.of(FREQUENT, HEALTH, ASKING, UNUSUAL, RELATED)) {
+            subject = words.matcher(subject).replaceAll(" ");
+        }
+        LogMessageTerms wording = new LogMessageTerms(subject);
+        List<TopPattern> patterns = wording.plain().isEmpty() ? List.of() : search(subject, wording, question);
+        if (patterns.stream().allMatch(each -> each.category() == LogErrorCategory.NONE)
+                && HEALTH.matcher(question).find()) {
+            return Optional.of(overview(AssistantEvidence.Choice.ASKED));
+        }
+        if (wording.size() == 0 && FREQUENT.matcher(question).find()) {
+            return Optional.of(
+                    ordered(Comparator.comparingLong(each -> -each.count()), AssistantEvidence.Choice.MOST_FREQUENT));
+        }
+        if (wording.size() == 0 && BEGINNING.matcher(question).find()) {
+            return Optional.of(
+                    ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
+        }
+        boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(each -> hasMost(wording, each));
+        AssistantEvidence found =
+                about(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
+        if (Stream.of(found.focus(), found.anomalies(), found.correlations(), found.bottlenecks())
+                .allMatch(List::isEmpty)) {
+            boolean asks = wording.size() > 0
+                    || UNUSUAL.matcher(question).find()
+                    || RELATED.matcher(question).find();
+            return asks ? Optional.of(overview(AssistantEvidence.Choice.NOTHING_FITS)) : Optional.empty();
+        }
+        return Optional.of(found);
+    }
+
+    private static boolean hasMost(LogMessageTerms question, TopPattern pattern) {
+        return question.foundIn(new LogMessageTerms(TextTruncation.cut(pattern.template(), SEARCH_CHARS_MAX)))
+                        .similar()
+                >= WORDS_SHARE_MIN;
+    }
+
+    private List<TopPattern> search(String subject, LogMessageTerms wording, String question) {
+        List<SemanticPatternSearch.Match> matches = context.analysis()
+                .map(analysis ->
+                        meaning.among(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
+                .orElseGet(() -> meaning.find(query.project(), subject, SemanticPatternSearch.LIMIT_MAX))
+                .matches();
+        double least = matches.isEmpty()
+                ? 0
+                : SIMILARITY_SHARE_MIN * matches.getFirst().similarity();
+        // A failed login has most words of a question about a successful one.
+        boolean wantsSuccess =
+                SUCCESS.matcher(question).find() && !WHY.matcher(question).find();
+        // Among good matches, errors come first; unless the question is about something else, which another one has.
+        Comparator<TopPattern> errors = Comparator.comparing(each -> each.category() == LogErrorCategory.NONE);
+        Comparator<TopPattern> order = WHY.matcher(question).find()
+                ? errors
+                : Comparator.comparing((TopPattern each) -> !hasMost(wording, each))
+                        .thenComparing(errors);
+        return matches.stream()
+                .filter(each -> each.similarity() >= least)
+                .limit(wantsSuccess ? CANDIDATES_MAX : 2L * MATCHES_MAX)
+                .map(each -> pattern(each.id()))
+                .filter(each -> !wantsSuccess || each.category() == LogErrorCategory.NONE)
+                .sorted(order)
+                .limit(MATCHES_MAX)
+                .toList();
+    }
+
+    private List<PatternSummary> summaries(CompletedAnalysis analysis) {
+        return Stream.concat(
+                        analysis.report().patterns().stream()
+                                .map(each -> summary(
+                                        each.patternId(), each.template(), each.count(), LogEntryLevel.UNKNOWN)),
+                        analysis.inventory(store).patterns().stream()
+                                .map(each -> summary(each.id(), each.template(), each.count(), LogEntryLevel.UNKNOWN)))
+                .distinct()
+                .toList();
+    }
+
+    private static PatternSummary summary(String id, String template, long count, LogEntryLevel level) {
+        return new PatternSummary(
+                id, template, null, count, null, null, level.text(), Map.of(), false, false, null, null);
+    }
+
+    private AssistantEvidence ordered(Comparator<TopPattern> order, AssistantEvidence.Choice choice) {
+        List<TopPattern> first =
+                context.problems().stream().sorted(order).limit(PROBLEMS_MAX).toList();
+        return about(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
+    }
+
+    private AssistantEvidence overview(AssistantEvidence.Choice choice) {
+        List<TopPattern> problems = context.problems();
+        // A flood of warnings says as much as a further single error.
+        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(each -> -each.count()));
+        List<TopPattern> worst = Stream.concat(problems.stream().limit(SEVERE_MAX), frequent)
+                .distinct()
+                .limit(PROBLEMS_MAX)
+                .toList();
+        return about(worst, null, choice);
+    }
+
+    /**
+     * With the findings about these patterns.
+     *
+     * @param question can ask for further findings; null asks for all kinds
+     */
+    private AssistantEvidence about(
+            List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
+        List<String> ids =
+                patterns.stream().map(TopPattern::patternId).collect(Collectors.toCollection(ArrayList::new));
+        Predicate<Pattern> asks =
+                words -> question == null || words.matcher(question).find();
+        return new AssistantEvidence(
+                context,
+                patterns.stream().map(this::withKnowledge).toList(),
+                findings(AnalysisReport::anomalies, asks.test(UNUSUAL), each -> ids.contains(each.patternId())),
+                findings(
+                        AnalysisReport::correlations,
+                        asks.test(RELATED),
+                        each -> ids.contains(each.first().patternId())
+                                || ids.contains(each.second().patternId())),
+                findings(AnalysisReport::bottlenecks, asks.test(SLOW), each -> ids.contains(each.patternId())),
+                choice);
+    }
+
+    private <T> List<T> findings(Function<AnalysisReport, List<T>> kind, boolean all, Predicate<T> fits) {
+        return context.analysis().stream()
+                .flatMap(each -> kind.apply(each.report()).stream())
+                .filter(each -> all || fits.test(each))
+                .limit(FINDINGS_MAX)
+                .toList();
+    }
+
+    private AssistantEvidence.Item withKnowledge(TopPattern pattern) {
+        String text = TextTruncation.cut(
+                pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
+        return new AssistantEvidence.Item(
+                pattern,
+                text.isBlank()
+                        ? List.of()
+                        : knowledge.suggest(query.project(), pattern.patternId(), text, ENTRIES_MAX));
+    }
+
+    /** As the analysis has it, or else as the project has. */
+    private TopPattern pattern(String id) {
+        return context.analysis()
+                .flatMap(analysis -> analysis.report().patterns().stream()
+                        .filter(each -> each.patternId().equals(id))
+                        .findFirst()
+                        .or(() -> analysis.inventory(store).patterns().stream()
+                                .filter(each -> each.id().equals(id))
+                                .findFirst()
+                                .map(this::rare)))
+                .orElseGet(() -> stored(id));
+    }
+
+    private TopPattern stored(String id) {
+        return AnalysisPromptContext.classified(
+                new StoredPatternReader(store.rooms(query.project())).sampled(id), classifier);
+    }
+
+    /** The analysis has kept only its template, its count and its category. */
+    private TopPattern rare(AnalysisComparisonInput.Item item) {
+        LogEntryLevel level =
+                item.category().equals(LogErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
+        PatternClassification found = classifier.classify(item.template(), level.text(), "");
+        return AnalysisPromptContext.classified(
+                summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", found);
+    }
+
+    private TopPattern pasted() {
+        String text = InvisibleCharacterFilter.of(query.text()).strip();
+        ParsedLogEntry entry = new LogStreamParser("")
+                .parse(text.lines().map(RawLogLine::of).toList(), ZoneOffset.UTC, store.nowMillis())
+                .getFirst();
+        // The message is a part of the text, and can lack the name that marks a secret; so only the text is shown.
+        String message = entry.message().lines().findFirst().orElse("");
+        PatternClassification found = classifier.classify(message, entry.level().text(), text);
+        return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, found);
+    }
+}

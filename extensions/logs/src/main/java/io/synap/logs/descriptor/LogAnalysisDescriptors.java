@@ -1,0 +1,253 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommandFields.FROM;
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.TO;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ENTRY_COUNT;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
+import static io.synap.logs.descriptor.LogCommandFields.PATTERN_ID;
+import static io.synap.logs.descriptor.LogCommandFields.TEMPLATE;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.anyOf;
+
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+
+/** The commands and fields of analyses. Immutable. */
+public final class LogAnalysisDescriptors {
+    private static final Field STATUS =
+            string("status", "How far the analysis is.").oneOf("queued", "running", "completed", "failed", "cancelled");
+    private static final Field ERROR = string("error", "Why it has failed.").orNull();
+    private static final Field ANALYSIS_ERRORS =
+            integer("errors", "The number of records with the level error or fatal.");
+    private static final Field FIRST_MS =
+            integer("first_ms", "The time of the earliest record.").orNull();
+    private static final Field LAST_MS =
+            integer("last_ms", "The time of the latest record.").orNull();
+    private static final Field BEFORE = integer("before", "In the earlier analysis.");
+    private static final Field AFTER = integer("after", "In the later analysis.");
+    private static final Field FACTOR = number("factor", "The later value as a multiple of the earlier one.")
+            .orNull();
+    public static final Field FILE = string("file", "The id of the uploaded file to analyse.");
+    public static final Field ROOM =
+            string("room", "The room whose events are analysed. The caller must be allowed to read it.");
+    public static final Field REFRESH = flag("refresh", "Calculate it also if the same result is stored.");
+    public static final Field WAIT = flag("wait", "Answer when it has ended, or with 202 after 20 seconds.");
+    public static final Field COUNT = flag("count", "Read all analyses, to find the total.");
+    public static final Field CANCEL_ONLY = flag("cancel_only", "Leave it as it is if it has ended.");
+    public static final Field EARLIER =
+            string("earlier", "The id of the earlier analysis; by default the last completed one of the same kind.");
+
+    private static final FieldSchema ANALYSIS_SUMMARY_TYPE = type(
+            "AnalysisSummary",
+            integer("records", "The number of records."),
+            LogCommandFields.LINES,
+            ANALYSIS_ERRORS,
+            LogProjectDescriptors.PATTERNS,
+            integer("anomalies", "The number of anomalies."),
+            integer("correlations", "The number of correlations."),
+            FIRST_MS,
+            LAST_MS,
+            LogPatternDescriptors.LEVELS,
+            map("classes", JsonType.INTEGER, "The number of records of each class."),
+            string("partial", "Why not all records were read; null if they were.")
+                    .orNull(),
+            array("limits_reached", JsonType.STRING, "What was left out to bound the memory."));
+    private static final FieldSchema ANALYSIS_QUALITY_TYPE = type(
+            "AnalysisQuality",
+            number("score", "The completion times the mean of accuracy and confidence; 0 without records."),
+            number(
+                            "accuracy",
+                            "The mean of two shares of the records: those in a known format, and those with a pattern.")
+                    .orNull(),
+            number("completion", "The share of the input that was read."),
+            number("confidence", "The mean confidence of the classes, weighted by records.")
+                    .orNull());
+    private static final FieldSchema ANALYSIS_PATTERN_TYPE = type(
+            "AnalysisPattern",
+            PATTERN_ID,
+            TEMPLATE,
+            ENTRY_COUNT,
+            LogCommandFields.LEVEL,
+            FIRST_MS,
+            LAST_MS,
+            string("example", "The start of a record."),
+            string("category", "The class of the pattern; none if it reports no error."),
+            string("severity", "How urgent the error is."),
+            number("confidence", "The share of the evidence that is for the class."),
+            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class."));
+    private static final FieldSchema ANALYSIS_STEP_TYPE = type(
+            "AnalysisStep",
+            LogPatternDescriptors.START_MS,
+            LogPatternDescriptors.WIDTH_MS,
+            ENTRY_COUNT,
+            ANALYSIS_ERRORS);
+    private static final FieldSchema ANALYSIS_RESULT_TYPE = type(
+            "AnalysisResult",
+            field("summary", ANALYSIS_SUMMARY_TYPE, "The counts."),
+            field("quality", ANALYSIS_QUALITY_TYPE, "How far the result can be trusted."),
+            array(
+                    "patterns",
+                    ANALYSIS_PATTERN_TYPE,
+                    "The 25 most frequent patterns, and as many of those that report errors and of the critical ones."),
+            array("anomalies", LogFindingDescriptors.ANOMALY_FINDING_TYPE, "The 20 strongest anomalies."),
+            array(
+                    "correlations",
+                    LogFindingDescriptors.LOG_CORRELATION_TYPE,
+                    "The 20 strongest correlations with a pattern of errors."),
+            LogFindingDescriptors.BOTTLENECKS,
+            array("timeline", ANALYSIS_STEP_TYPE, "The steps of time that have records."));
+    private static final FieldSchema ANALYSIS_TYPE = type(
+            "Analysis",
+            ID,
+            PROJECT,
+            NAME,
+            string("kind", "What it reads.").oneOf("file", "range", "room"),
+            string("file", "The id of the file that it reads.").orNull(),
+            string("room", "The room that it reads.").orNull(),
+            map("filters", JsonType.ANY, "The filters of its request."),
+            STATUS,
+            integer("progress", "In percent. Only the leader knows it while the analysis runs."),
+            ERROR,
+            LogCommandFields.CREATED_MS,
+            integer("started_ms", "When its last attempt began.").orNull(),
+            integer("ended_ms", "When it ended.").orNull(),
+            integer("records", "The number of records that it has read.").orNull(),
+            integer("errors", "How many of them have the level error or fatal.").orNull(),
+            integer("anomalies", "The number of anomalies.").orNull(),
+            number("score", "The score of its quality.").orNull(),
+            optional(field("result", ANALYSIS_RESULT_TYPE, "What it has found.")));
+    private static final FieldSchema KEPT_ANALYSES_TYPE = type(
+            "KeptAnalyses",
+            ENTRY_COUNT,
+            integer("count_max", "The most analyses of a project."),
+            LogCommandFields.BYTES,
+            integer("bytes_max", "The most bytes of a project's analyses."));
+    private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
+            "AnalysisPage",
+            LogCommandFields.PAGE_POSITION,
+            field("kept", KEPT_ANALYSES_TYPE, "What the project keeps, with deleted analyses."));
+    private static final FieldSchema ANALYSIS_PERFORMANCE_TYPE = type(
+            "AnalysisPerformance",
+            integer("queued_ms", "How long it has waited for its lines and its turn."),
+            integer("running_ms", "How long its last attempt has taken."),
+            integer("attempts", "How often it was started."),
+            integer("records_per_second", "The speed of its last attempt.").orNull(),
+            integer("stored_bytes", "The size of its compressed result.").orNull());
+    private static final FieldSchema BEFORE_AND_AFTER_TYPE = type("BeforeAndAfter", BEFORE, AFTER);
+    private static final FieldSchema TIMING_TYPE =
+            type("Timing", PATTERN_ID, NAME, ENTRY_COUNT, LogFindingDescriptors.PERCENTILES);
+    private static final FieldSchema DURATION_CHANGE_TYPE = type(
+            "DurationChange",
+            PATTERN_ID,
+            TEMPLATE,
+            NAME,
+            field("earlier_timing", TIMING_TYPE, "In the earlier analysis."),
+            field("timing", TIMING_TYPE, "In the later analysis."),
+            FACTOR);
+    private static final FieldSchema PATTERN_CHANGE_TYPE = type(
+            "PatternChange",
+            PATTERN_ID,
+            TEMPLATE,
+            string("category", "The class of the pattern."),
+            BEFORE,
+            AFTER,
+            FACTOR);
+    public static final FieldSchema PROGRESS_QUERY = optional(
+            PROJECT,
+            string("analysis_id", "Only this analysis. Its end is sent also if that was long ago."),
+            string("cursor", "Continue after the event with this cursor."));
+
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
+    private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
+
+    public static final CommandSpec START_ANALYSIS = SCOPED.write(
+                    "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
+            .takes(optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO), LogFindingDescriptors.BODY_FILTERS)
+            .answers(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
+            .at(CommandRoute.post(PROJECT_PATH + "/analyses").status(202));
+    public static final CommandSpec LIST_ANALYSES = SCOPED.read(
+                    "logs.list_analyses", "Lists the analyses of a project, the newest first.")
+            .takes(
+                    optional(LogCommandFields.DELETED, COUNT),
+                    filters(
+                            ID,
+                            NAME,
+                            FileUploadDescriptors.STATUS,
+                            string("kind", "Only those of this kind: file, range or room."),
+                            FILE,
+                            ROOM,
+                            LogCommandFields.ERROR_TEXT,
+                            LogProjectDescriptors.RECORDS,
+                            LogCommandFields.ERRORS,
+                            integer("anomalies", "Only those with so many anomalies."),
+                            LogCommandFields.CREATED_MS,
+                            FileUploadDescriptors.ENDED_MS),
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(
+                    array("data", ANALYSIS_TYPE, "The analyses, without their results."),
+                    ERROR,
+                    field("metadata", ANALYSIS_PAGE_TYPE, "The position of this page."))
+            .at(CommandRoute.get(PROJECT_PATH + "/analyses"));
+    public static final CommandSpec GET_ANALYSIS = SCOPED.read(
+                    "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
+            .takes(ID)
+            .answers(ANALYSIS_TYPE)
+            .at(CommandRoute.get(PROJECT_PATH + "/analyses/{id}"));
+    public static final CommandSpec DELETE_ANALYSIS = SCOPED.configure(
+                    "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
+            .takes(ID, optional(LogCommandFields.HARD, CANCEL_ONLY))
+            .answers(ID, STATUS, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .at(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
+    public static final CommandSpec COMPARE_ANALYSES = SCOPED.read(
+                    "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
+            .takes(ID, optional(EARLIER))
+            .answers(
+                    ID,
+                    EARLIER,
+                    field("records", BEFORE_AND_AFTER_TYPE, "The number of records."),
+                    array("appeared", PATTERN_CHANGE_TYPE, "Patterns that only the later analysis has."),
+                    array("vanished", PATTERN_CHANGE_TYPE, "Patterns that only the earlier analysis has."),
+                    array("changed", PATTERN_CHANGE_TYPE, "Patterns whose share of the records has doubled or halved."),
+                    map("classes", BEFORE_AND_AFTER_TYPE, "The number of records of each class."),
+                    array(
+                            "durations",
+                            DURATION_CHANGE_TYPE,
+                            "Durations whose median or p95 has changed by a factor of 1.25."),
+                    flag("partial", "Whether differences can be missing."))
+            .at(CommandRoute.get(PROJECT_PATH + "/analyses/{id}/comparison"));
+    public static final CommandSpec ANALYSIS_METRICS = ALL.read(
+                    "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
+            .takes(ID)
+            .answers(
+                    ID,
+                    PROJECT,
+                    STATUS,
+                    field("summary", anyOf(ANALYSIS_SUMMARY_TYPE, NULL), "Its counts; null unless it is completed."),
+                    field("quality", anyOf(ANALYSIS_QUALITY_TYPE, NULL), "Its quality; null unless it is completed."),
+                    field("performance", ANALYSIS_PERFORMANCE_TYPE, "Its times and its size."))
+            .at(CommandRoute.get("/api/v1/analyses/{id}/metrics"))
+            .at(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics"));
+    public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
+                    "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
+            .answers(LogCommandFields.SHIPPER_RESPONSE);
+
+    private LogAnalysisDescriptors() {}
+}

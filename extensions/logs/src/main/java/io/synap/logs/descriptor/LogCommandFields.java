@@ -1,0 +1,130 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommandFields.OFFSET;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER;
+import static io.synap.extension.command.ExtensionCommandFields.ORDER_BY;
+import static io.synap.extension.command.ExtensionCommandFields.TO;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+
+import io.synap.extension.command.ExtensionCommandFields;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+
+/** The fields that several groups of commands on projects have in common. Immutable. */
+public final class LogCommandFields {
+    static final Field CATEGORY =
+            string("category", "The category that it is for.").orNull();
+    static final Field SEVERITY =
+            string("severity", "The severity that it is for.").orNull();
+    static final Field EVICTED_PATTERNS = integer("evicted_patterns", "The number of patterns that were evicted.");
+    static final Field PAGE_ROW_CURSORS =
+            array("row_cursors", JsonType.STRING, "For each row, the cursor that continues after it.");
+    public static final Field ID = string("id", "Its id.");
+    public static final Field NAME = string("name", "Its name.");
+    public static final Field CREATED_MS = integer("created_ms", "The time of its creation.");
+    public static final Field UPDATED_MS = integer("updated_ms", "The time of its last change.");
+    static final Field DELETED_MS = integer("deleted_ms", "When it was deleted softly.");
+    static final Field BYTES = integer("bytes", "The size in bytes.");
+    public static final Field SOURCE =
+            string("source", "The id of the source or the file under which the lines are counted.");
+    static final Field LINES = integer("lines", "The number of lines.");
+    static final Field ENTRIES = integer("entries", "The number of entries. An entry can have several lines.");
+    static final Field FORMATS = map("formats", JsonType.INTEGER, "The number of entries in each format.");
+    static final Field PROBLEMS = map(
+            "problems",
+            JsonType.INTEGER,
+            "The number of lines that were cut, rejected, dropped, unparsed, had a wrong_time, or failed.");
+    public static final Field ERROR_TEXT = string("error", "The reason, as a sentence.");
+    static final Field TEMPLATE = string("template", "The message, with <*> for each variable.");
+    public static final Field ENTRY_COUNT = integer("count", "The number of entries.");
+    static final Field TIME_MS = integer("time_ms", "The time in the entry, or that of its receipt if it has none.");
+    static final Field PATTERN_ID =
+            string("pattern_id", "The id of its pattern.").orNull();
+    static final Field RECEIVED_MS = integer("received_ms", "The time of its receipt.");
+    public static final Field LEVEL = string("level", "The level of the entry.")
+            .oneOf("unknown", "trace", "debug", "info", "warn", "error", "fatal");
+    static final Field MESSAGE = string("message", "The text of the entry, without its header and its further lines.");
+    static final Field BODY = string("body", "The entry as it was received.");
+    static final Field LOGGER = string("logger", "As the entry names it.").orNull();
+    static final Field THREAD = string("thread", "As the entry names it.").orNull();
+    static final Field TRACE_ID = string("trace_id", "As the entry names it.").orNull();
+    static final Field SPAN_ID = string("span_id", "As the entry names it.").orNull();
+    static final Field FORMAT = string("format", "The format in which it was parsed.");
+    public static final Field DELETED = flag("deleted", "List those that are deleted softly.");
+    public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
+    public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
+    public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");
+    static final Field REMOVED = flag("removed", "Whether its data is removed.");
+    public static final Field COUNT = flag("count", "Search on after a full page, to find the total.");
+
+    static final FieldSchema CLASS_EVIDENCE_TYPE = type(
+            "ClassEvidence",
+            string("rule", "The id of a rule, level, or correction: or similar: and the id of a corrected pattern."),
+            CATEGORY,
+            SEVERITY,
+            string("matched", "The words that have matched."),
+            number("weight", "How much it counts."));
+    public static final FieldSchema PAGE_POSITION = FieldSchema.of(
+            integer("limit", "The most items of this page."),
+            OFFSET,
+            integer("total", "The number of items on all pages; null if not all were read.")
+                    .orNull(),
+            string("cursor", "The cursor for the next page; null on the last one.")
+                    .orNull());
+    private static final FieldSchema LOG_PAGE_TYPE = type(
+            "LogPage",
+            PAGE_POSITION,
+            optional(
+                    flag("timed_out", "Whether the search has stopped after 2 seconds. The cursor continues it."),
+                    EVICTED_PATTERNS,
+                    integer("remined_until_ms", "How far the records have been mined again.")
+                            .orNull(),
+                    PAGE_ROW_CURSORS));
+    private static final FieldSchema REJECTED_LINE_TYPE = type(
+            "RejectedLine",
+            integer("index", "The position of the line, from 0."),
+            string("message", "Why it is refused."));
+    static final FieldSchema PAGING =
+            optional(ORDER_BY, ORDER, ExtensionCommandFields.LIMIT, OFFSET, ExtensionCommandFields.CURSOR);
+    public static final FieldSchema LIST_OPTIONS =
+            FieldSchema.of(optional(ExtensionCommandFields.SEARCH), PAGING).withFilters();
+    public static final Field METADATA = field("metadata", LOG_PAGE_TYPE, "The position of this page.");
+    static final FieldSchema SEARCHABLE = FieldSchema.of(
+            TIME_MS,
+            RECEIVED_MS,
+            SOURCE,
+            LEVEL,
+            LOGGER,
+            THREAD,
+            TRACE_ID,
+            SPAN_ID,
+            PATTERN_ID,
+            FORMAT,
+            MESSAGE,
+            BODY,
+            LINES);
+    static final FieldSchema RECORD_FILTERS =
+            filters(SEARCHABLE).and(optional(ExtensionCommandFields.SEARCH)).withFilters();
+    static final FieldSchema SHIPPER_RESPONSE =
+            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The answer in the shipper's protocol.");
+    static final FieldSchema RECORD_SELECTION =
+            FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);
+    public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");
+
+    private LogCommandFields() {}
+
+    /** The result of a list. */
+    public static FieldSchema pageOf(FieldSchema items, String description) {
+        return FieldSchema.of(array("data", items, description), ERROR, METADATA);
+    }
+}

@@ -1,0 +1,249 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommandFields.PROJECT;
+import static io.synap.extension.command.ExtensionCommandFields.SEARCH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.LEVEL;
+import static io.synap.logs.descriptor.LogCommandFields.PATTERN_ID;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.STRING;
+import static io.synap.protocol.command.JsonType.anyOf;
+
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import java.time.Duration;
+
+/** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
+public final class LogFindingDescriptors {
+    private static final Field SCORE =
+            number("score", "The evidence as a multiple of what the sensitivity demands; at least 1.");
+    private static final Field EXPLANATION = string("explanation", "The reason, in words.");
+    private static final Field FINDING_LEVEL = LEVEL.about("The most severe level of the pattern or the source.");
+    private static final Field FINDING_TEMPLATE =
+            string("template", "The template of the pattern.").orNull();
+    private static final Field FINDING_SOURCE =
+            string("source", "The source, if all its records have the same.").orNull();
+    private static final Field RECORDS = integer("records", "The number of its records.");
+    public static final Field FINDING_LIMIT =
+            integer("limit", "The most bottlenecks; 20 by default.").range(1, 500);
+    public static final Field SENSITIVITY = string("sensitivity", "How little evidence is enough; medium by default.")
+            .oneOf("low", "medium", "high");
+    public static final Field KINDS =
+            array("kinds", STRING, "Only these of new_pattern, frequency, mix, session, value and silence.");
+    public static final Field WINDOW_MS = integer(
+                    "window_ms",
+                    "Counts are compared in windows of at least this length. By default the range decides.")
+            .range(1000, Duration.ofDays(1));
+    public static final Field HISTORY_MS = integer(
+                    "history_ms", "The time before from that serves as the baseline; 28 days by default.")
+            .range(0, Duration.ofDays(366));
+    public static final Field SESSION =
+            string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
+    public static final Field LIMIT = integer("limit", "The most findings, pairs or entries; 100 by default.")
+            .range(1, 1000);
+    public static final Field TIMEOUT_MS = integer(
+                    "timeout_ms", "After this time the answer is made from the latest records; 10,000 by default.")
+            .range(1, 60_000);
+    public static final Field FINDING_FROM = field(
+            "from",
+            anyOf(STRING, INTEGER),
+            "Only entries from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
+    public static final Field FINDING_TO = field("to", anyOf(STRING, INTEGER), "Only entries before this time.");
+    private static final Field TOTAL = integer("total", "The number of results, with those beyond the limit.");
+    private static final Field FINDING_RECORDS = integer("records", "The number of records that were read.");
+    public static final Field PROJECTS =
+            array("projects", STRING, "Up to 8 further projects. The caller must be allowed to read each.");
+    public static final Field BY =
+            string("by", "What is compared; pattern by default.").oneOf("pattern", "source", "project");
+    public static final Field ACROSS = flag("across", "Only pairs from different sources or projects.");
+    public static final Field LAG_MS = integer(
+                    "lag_ms", "The longest time between two records that belong together; 60,000 by default.")
+            .range(1, 3_600_000);
+    public static final Field SUPPORT_MIN = integer("support_min", "The fewest cases that make a pair; 3 by default.")
+            .range(2, 1_000_000);
+    public static final Field REFERENCE =
+            string("reference", "The source or file whose clock is right; by default the one with the most records.");
+    public static final Field APPLY_SKEW = flag("apply_skew", "Correct all times by the estimated skews.");
+    public static final Field SKEW_MAX_MS = integer(
+                    "skew_max_ms", "The largest skew that is sought without shared ids; 600,000 by default.")
+            .range(1000, Duration.ofDays(2));
+    public static final Field ID_ATTRIBUTE =
+            string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
+    public static final Field BUCKETS =
+            integer("buckets", "The most buckets; 100 by default.").range(2, 1000);
+
+    static final FieldSchema ANOMALY_FINDING_TYPE = type(
+            "AnomalyFinding",
+            string("kind", "What is unusual.").oneOf("new_pattern", "frequency", "mix", "session", "value", "silence"),
+            integer("from_ms", "Its start."),
+            integer("to_ms", "The first time after it."),
+            SCORE,
+            number("observed", "What was seen. The kind gives the unit."),
+            number("expected", "What is usual."),
+            number("threshold", "The bound that was passed."),
+            EXPLANATION,
+            string("record_id", "An example; for a silence, a record before it.")
+                    .orNull(),
+            FINDING_LEVEL,
+            PATTERN_ID,
+            FINDING_TEMPLATE,
+            FINDING_SOURCE,
+            string("session", "The name of the session.").orNull(),
+            array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."));
+    static final FieldSchema PERCENTILES = FieldSchema.of(
+            number("p50_ms", "A percentile, within 1 %."),
+            number("p95_ms", "A percentile, within 1 %."),
+            number("p99_ms", "A percentile, within 1 %."));
+    private static final FieldSchema COMPLETENESS = FieldSchema.of(
+            flag("partial", "Whether a limit of time or memory has left something out."),
+            array("limits_reached", STRING, "What was left out, as sentences."));
+    private static final FieldSchema TREND_TYPE = type(
+            "Trend",
+            string("direction", "It is unknown with fewer than 8 steps of time.")
+                    .oneOf("rising", "falling", "steady", "unknown"),
+            number("factor", "From the first step to the last, along the trend."));
+    private static final FieldSchema CHANGE_POINT_TYPE = type(
+            "ChangePoint",
+            LogCommandFields.TIME_MS,
+            number("before_ms", "The geometric mean before or after the change."),
+            number("after_ms", "The geometric mean before or after the change."));
+    private static final FieldSchema BOTTLENECK_TYPE = type(
+            "Bottleneck",
+            PATTERN_ID,
+            LogCommandFields.TEMPLATE,
+            LogCommandFields.NAME,
+            LogCommandFields.ENTRY_COUNT,
+            number("total_ms", "The sum of the durations."),
+            number("share", "The total as a share of that of all durations."),
+            PERCENTILES,
+            number("max_ms", "The longest duration."),
+            field("trend", TREND_TYPE, "How it develops."),
+            array("change_points", CHANGE_POINT_TYPE, "Where its level changes."));
+    private static final FieldSchema CLOCK_SKEW_TYPE = type(
+            "ClockSkew",
+            integer("offset_ms", "How far the clock is ahead; null if the logs do not show it.")
+                    .orNull(),
+            integer("uncertainty_ms", "By how much the offset can be wrong.").orNull(),
+            string("method", "How it was found.").oneOf("reference", "shared_ids", "cross_correlation", "none"),
+            integer("matches", "The number of ids or events that support it."),
+            EXPLANATION);
+    private static final FieldSchema CORRELATION_PARTY_TYPE =
+            type("CorrelationParty", PROJECT, FINDING_SOURCE, PATTERN_ID, FINDING_TEMPLATE, FINDING_LEVEL, RECORDS);
+    static final FieldSchema LOG_CORRELATION_TYPE = type(
+            "LogCorrelation",
+            field("first", CORRELATION_PARTY_TYPE, "The second follows the first."),
+            field("second", CORRELATION_PARTY_TYPE, "The second follows the first."),
+            integer("support", "How many episodes of the first were followed by the second."),
+            integer("episodes", "The episodes of the first: its records after a pause of more than within_ms."),
+            number("confidence", "The support as a share of the episodes."),
+            number("expected", "The support that chance would give."),
+            number("lift", "The support as a multiple of that."),
+            integer("lag_ms", "The median time from the first to the second."),
+            integer("within_ms", "The longest such time that was counted."),
+            string("direction", "Whether the order is nearly always the same.").oneOf("first_leads", "unclear"),
+            SCORE,
+            integer("example_ms", "The time of the last episode that was followed."),
+            EXPLANATION);
+    private static final FieldSchema TIMELINE_ENTRY_TYPE = type(
+            "TimelineEntry",
+            integer("time_ms", "Its time on the timeline."),
+            integer("logged_ms", "Its time by the clock of its source."),
+            PROJECT,
+            LogCommandFields.SOURCE,
+            string("record_id", "The id of the record."),
+            LEVEL,
+            PATTERN_ID,
+            LogCommandFields.MESSAGE,
+            integer("count", "The number of records of its pattern that it stands for."));
+    private static final FieldSchema TIMELINE_SOURCE_TYPE = type(
+            "TimelineSource",
+            PROJECT,
+            LogCommandFields.SOURCE,
+            string("name", "The name of the file.").orNull(),
+            RECORDS,
+            integer("first_ms", "The times of its first and its last record on the timeline."),
+            integer("last_ms", "The times of its first and its last record on the timeline."),
+            field("skew", CLOCK_SKEW_TYPE, "How far its clock is ahead of the reference."),
+            array("counts", INTEGER, "Its records in each bucket."),
+            array("errors", INTEGER, "Those with the level error or fatal."));
+    static final Field BOTTLENECKS =
+            array("bottlenecks", BOTTLENECK_TYPE, "The durations of each pattern and name, the greatest total first.");
+    static final FieldSchema BODY_FILTERS =
+            optional(LogCommandFields.ID, LogCommandFields.SEARCHABLE, SEARCH).withFilters();
+    private static final FieldSchema SCAN_OPTIONS =
+            FieldSchema.of(optional(LIMIT, TIMEOUT_MS, FINDING_FROM, FINDING_TO), BODY_FILTERS);
+    private static final FieldSchema CORRELATION_OPTIONS =
+            optional(PROJECTS, BY, ACROSS, LAG_MS, SUPPORT_MIN, SENSITIVITY);
+    private static final FieldSchema CORRELATION_RESULT = FieldSchema.of(
+            array("correlations", LOG_CORRELATION_TYPE, "The pairs, the strongest first."),
+            TOTAL,
+            FINDING_RECORDS,
+            integer("compared", "The number of patterns, sources or projects that were compared."),
+            COMPLETENESS);
+
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
+
+    public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
+                    "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
+            .takes(optional(FINDING_LIMIT), LogCommandFields.RECORD_SELECTION)
+            .answers(
+                    BOTTLENECKS,
+                    integer("series", "How many there are, also beyond the limit."),
+                    integer(
+                            "omitted_durations",
+                            "Durations that were not counted, because there were more than 500 series."),
+                    flag("timed_out", "Whether the reading has stopped after 10 seconds."))
+            .at(CommandRoute.get(PROJECT_PATH + "/bottlenecks"));
+    public static final CommandSpec FIND_ANOMALIES = ALL.read(
+                    "logs.find_anomalies", "Finds what is unusual in the records of a project.")
+            .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
+            .answers(
+                    array("findings", ANOMALY_FINDING_TYPE, "Those of errors first, and then by score."),
+                    TOTAL,
+                    map("kinds", INTEGER, "The number of findings of each kind."),
+                    FINDING_RECORDS,
+                    integer("window_ms", "The length of the windows in which counts were compared."),
+                    COMPLETENESS)
+            .at(CommandRoute.post(PROJECT_PATH + "/anomalies"));
+    public static final CommandSpec FIND_CORRELATIONS = ALL.read(
+                    "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
+            .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
+            .answers(CORRELATION_RESULT)
+            .at(CommandRoute.post(PROJECT_PATH + "/correlations"));
+    public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
+                    "logs.find_error_correlations", "Finds what comes before and after errors.")
+            .takes(
+                    CORRELATION_OPTIONS,
+                    optional(LIMIT, TIMEOUT_MS),
+                    filters(FINDING_FROM, FINDING_TO, LogCommandFields.ID),
+                    LogCommandFields.RECORD_FILTERS)
+            .answers(CORRELATION_RESULT)
+            .at(CommandRoute.get(PROJECT_PATH + "/error-correlations"));
+    public static final CommandSpec MULTI_LOG = ALL.read(
+                    "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
+            .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
+            .answers(
+                    integer("start_ms", "The start of the first bucket."),
+                    integer("bucket_ms", "The length of a bucket."),
+                    flag("skew_applied", "Whether the times are corrected."),
+                    array("sources", TIMELINE_SOURCE_TYPE, "The sources and files, the reference first."),
+                    array("entries", TIMELINE_ENTRY_TYPE, "The important entries of all, in the order of time."),
+                    COMPLETENESS)
+            .at(CommandRoute.post(PROJECT_PATH + "/multi-log"));
+
+    private LogFindingDescriptors() {}
+}

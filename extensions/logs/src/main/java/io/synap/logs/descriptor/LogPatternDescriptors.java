@@ -1,0 +1,191 @@
+package io.synap.logs.descriptor;
+
+import static io.synap.extension.command.ExtensionCommandFields.ROW_CURSORS;
+import static io.synap.extension.command.ExtensionDescriptorFactory.PROJECT_PATH;
+import static io.synap.extension.command.ExtensionDescriptorFactory.filters;
+import static io.synap.logs.descriptor.LogCommandFields.ENTRY_COUNT;
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.TEMPLATE;
+import static io.synap.protocol.command.Field.array;
+import static io.synap.protocol.command.Field.field;
+import static io.synap.protocol.command.Field.flag;
+import static io.synap.protocol.command.Field.integer;
+import static io.synap.protocol.command.Field.map;
+import static io.synap.protocol.command.Field.number;
+import static io.synap.protocol.command.Field.string;
+import static io.synap.protocol.command.FieldSchema.optional;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.NULL;
+import static io.synap.protocol.command.JsonType.anyOf;
+
+import io.synap.extension.command.ExtensionDescriptorFactory;
+import io.synap.protocol.command.CommandGroup;
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Field;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
+
+/** The commands and fields of patterns. Immutable. */
+public final class LogPatternDescriptors {
+    private static final Field PATTERN_SEVERITY =
+            LogCommandFields.LEVEL.named("severity").about("The most severe level of its entries.");
+    static final Field LEVELS = map("levels", JsonType.INTEGER, "The number of entries of each level.");
+    public static final Field IGNORED = flag("ignored", "Whether lists hide the pattern.");
+    static final Field START_MS = integer("start_ms", "The start of the interval.");
+    static final Field WIDTH_MS = integer("width_ms", "The length of the interval.");
+    static final Field DISTINCT = integer("distinct", "The number of different values.");
+    static final Field SUMMARY_CATEGORY = string("category", "The kind of cause; none if the pattern reports no error.")
+            .oneOf("none", "code", "infrastructure", "configuration", "external");
+    static final Field CONFIDENCE =
+            number("confidence", "The share of the evidence that is for the category, from 0 to 1.");
+    public static final Field QUESTION = string("question", "What to look for, in any words.");
+    public static final Field PATTERN_LIMIT =
+            integer("limit", "The most patterns; 10 by default.").range(1, 200);
+    private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
+    public static final Field IDS =
+            array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
+    public static final Field VARIABLE = integer(
+                    "variable",
+                    "The variable whose values get patterns of their own, from 1. Without it, a merge is undone.")
+            .atLeast(1);
+
+    private static final FieldSchema EDITS = FieldSchema.of(
+            IGNORED,
+            flag("merged", "Whether a user has merged it."),
+            integer("split_variable", "The variable at which it is split.").orNull(),
+            string("split_from", "The pattern whose split has made it.").orNull());
+    private static final FieldSchema OCCURRENCES = FieldSchema.of(
+            ENTRY_COUNT,
+            integer("first_seen_ms", "The time of its first entry.").orNull(),
+            integer("last_seen_ms", "The time of its last entry.").orNull());
+    private static final FieldSchema CLASSIFICATION = FieldSchema.of(
+            SUMMARY_CATEGORY,
+            string("class_severity", "How urgent the error is.").oneOf("none", "low", "medium", "high", "critical"),
+            CONFIDENCE);
+    private static final FieldSchema PATTERN_HEADER = FieldSchema.of(
+            ID,
+            TEMPLATE,
+            string("name", "The name that a user has given it.").orNull(),
+            OCCURRENCES,
+            PATTERN_SEVERITY,
+            LEVELS,
+            EDITS);
+    private static final FieldSchema PATTERN_BUCKET_TYPE = type("PatternBucket", START_MS, WIDTH_MS, ENTRY_COUNT);
+    private static final FieldSchema PATTERN_EXAMPLE_TYPE =
+            type("PatternExample", LogCommandFields.TIME_MS, string("text", "The entry as it was received."));
+    static final FieldSchema VALUE_COUNT_TYPE = type("ValueCount", string("value", "The value."), ENTRY_COUNT);
+    private static final FieldSchema VALUE_NUMBERS_TYPE = type(
+            "ValueNumbers",
+            ENTRY_COUNT,
+            string("unit", "ms, bytes, % or empty."),
+            number("min", "Of the numbers."),
+            number("max", "Of the numbers."),
+            number("mean", "Of the numbers."),
+            number("p50", "An estimate of the percentile."),
+            number("p90", "An estimate of the percentile."),
+            number("p99", "An estimate of the percentile."));
+    private static final FieldSchema PATTERN_VARIABLE_TYPE = type(
+            "PatternVariable",
+            integer("index", "The number of the variable, from 1."),
+            ENTRY_COUNT,
+            DISTINCT,
+            flag("exact", "Whether distinct and top are exact."),
+            array("top", VALUE_COUNT_TYPE, "The most frequent values."),
+            optional(field("numbers", anyOf(VALUE_NUMBERS_TYPE, NULL), "Present if most values are numbers.")));
+    private static final Field VARIABLES =
+            array("variables", PATTERN_VARIABLE_TYPE, "The values of its first 16 variables.");
+    private static final FieldSchema PATTERN_PART_TYPE = type("PatternPart", ID, TEMPLATE, ENTRY_COUNT, VARIABLES);
+    static final Field EVIDENCE =
+            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class, the strongest first.");
+    private static final FieldSchema PATTERN_TYPE = type(
+            "Pattern",
+            PATTERN_HEADER,
+            array("timeline", PATTERN_BUCKET_TYPE, "Its entries over time."),
+            array("examples", PATTERN_EXAMPLE_TYPE, "Its first entry, and two later ones."),
+            VARIABLES,
+            array("parts", PATTERN_PART_TYPE, "The patterns of which a merged one consists."),
+            array("former_ids", JsonType.STRING, "The ids of the patterns that were merged into it."),
+            CLASSIFICATION,
+            EVIDENCE);
+    private static final FieldSchema PATTERN_MATCH_TYPE = type(
+            "PatternMatch",
+            ID,
+            TEMPLATE,
+            string("name", "The name that a user has given to it.").orNull(),
+            ENTRY_COUNT,
+            PATTERN_SEVERITY,
+            number("score", "The two ranks as one number; 1 for the first of both."),
+            integer("words_rank", "Its rank by BM25; null if it is not among the first 200.")
+                    .orNull(),
+            integer("meaning_rank", "Its rank by similarity; null if it is not among the first 200.")
+                    .orNull(),
+            number(
+                    "similarity",
+                    "Of its vector and that of the question: at most 1, and 0 if they have nothing in common."));
+    private static final FieldSchema PATTERN_SUMMARY_TYPE = type("PatternSummary", PATTERN_HEADER, CLASSIFICATION);
+
+    public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
+
+    public static final CommandSpec FIND_PATTERNS = ALL.read(
+                    "logs.find_patterns",
+                    "Finds the patterns that answer a question, by their words and their meaning.")
+            .takes(QUESTION, optional(PATTERN_LIMIT))
+            .answers(
+                    array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),
+                    string("encoder", "What has made the vectors: built-in, or the name of a model."),
+                    integer("patterns", "The number of patterns that were searched."),
+                    integer("patterns_without_vector", "How many of them could only be found by their words."),
+                    flag("timed_out", "Whether the search has reached its time limit before the last pattern."))
+            .at(CommandRoute.get(PROJECT_PATH + "/pattern-search"));
+    public static final CommandSpec LIST_PATTERNS = ALL.read(
+                    "logs.list_patterns", "Lists the patterns of a project, the most frequent first.")
+            .takes(
+                    optional(ROW_CURSORS),
+                    filters(
+                            ID,
+                            TEMPLATE,
+                            LogCommandFields.NAME,
+                            OCCURRENCES,
+                            string(
+                                    "severity",
+                                    "The most severe level; or low, medium, high or critical for the classified"
+                                            + " severity."),
+                            EDITS,
+                            CLASSIFICATION),
+                    LogCommandFields.LIST_OPTIONS)
+            .answers(LogCommandFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
+            .at(CommandRoute.get(PROJECT_PATH + "/patterns"));
+    public static final CommandSpec GET_PATTERN = ALL.read(
+                    "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
+            .takes(ID)
+            .answers(PATTERN_TYPE)
+            .at(CommandRoute.get(PROJECT_PATH + "/patterns/{id}"));
+    public static final CommandSpec UPDATE_PATTERN = ALL.configure(
+                    "logs.update_pattern", "Names a pattern, or hides it from lists.")
+            .takes(ID, optional(LogCommandFields.NAME, IGNORED))
+            .answers(APPLIED, optional(PATTERN_TYPE))
+            .at(CommandRoute.patch(PROJECT_PATH + "/patterns/{id}"));
+    public static final CommandSpec MERGE_PATTERNS = ALL.configure(
+                    "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
+            .takes(IDS)
+            .answers(APPLIED, optional(PATTERN_TYPE))
+            .at(CommandRoute.post(PROJECT_PATH + "/patterns/merge"));
+    public static final CommandSpec SPLIT_PATTERN = ALL.configure(
+                    "logs.split_pattern",
+                    "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
+            .takes(ID, optional(VARIABLE))
+            .answers(APPLIED, optional(PATTERN_TYPE))
+            .at(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));
+    public static final CommandSpec UNDO_SPLIT = ALL.configure(
+                    "logs.undo_split", "Joins the patterns that a split at a variable has made.")
+            .takes(ID)
+            .answers(APPLIED, optional(PATTERN_TYPE))
+            .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/split"));
+    public static final CommandSpec REMINE = ALL.configure(
+                    "logs.remine", "Finds and counts the patterns again, from the retained records.")
+            .answers(APPLIED)
+            .at(CommandRoute.post(PROJECT_PATH + "/patterns/remine"));
+
+    private LogPatternDescriptors() {}
+}

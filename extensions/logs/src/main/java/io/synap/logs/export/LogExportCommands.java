@@ -1,0 +1,113 @@
+package io.synap.logs.export;
+
+import static io.synap.logs.descriptor.LogExportDescriptors.EXPORT_ID;
+import static io.synap.logs.descriptor.LogExportDescriptors.PARTIAL;
+import static io.synap.logs.descriptor.LogExportDescriptors.REDACT;
+import static io.synap.logs.descriptor.LogExportDescriptors.TABLE;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.LowerCaseEnum;
+import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.descriptor.LogExportDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.io.IOException;
+import java.time.temporal.ChronoUnit;
+
+/** The routes that export analyses and records. Thread-safe. */
+public final class LogExportCommands {
+    private final LogProjectStore store;
+    private final ReportExporter exports;
+
+    public LogExportCommands(LogProjectStore store, ReportExporter exports) {
+        this.store = store;
+        this.exports = exports;
+    }
+
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_HTML, request -> ofAnalysis(request, ExportFormat.HTML));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSON, request -> ofAnalysis(request, ExportFormat.JSON));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_JSONL, request -> ofAnalysis(request, ExportFormat.JSONL));
+        handlers.add(LogExportDescriptors.EXPORT_ANALYSIS_CSV, request -> ofAnalysis(request, ExportFormat.CSV));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSON, request -> ofRecords(request, ExportFormat.JSON));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_JSONL, request -> ofRecords(request, ExportFormat.JSONL));
+        handlers.add(LogExportDescriptors.EXPORT_RECORDS_CSV, request -> ofRecords(request, ExportFormat.CSV));
+    }
+
+    private ExtensionReply ofRecords(ExtensionRequest request, ExportFormat format) {
+        request.checkRange();
+        ExportDownload download = new ExportDownload(request, format, store.newRedactor());
+        ExportRecordReader records = ExportRecordReader.of(store, request.project(), request.arguments());
+        String time = store.clock()
+                .instant()
+                .truncatedTo(ChronoUnit.SECONDS)
+                .toString()
+                .replace(":", "");
+        return download.ofTable(ExportTableSchema.RECORDS, "records " + time, 0, rows -> write(request, records, rows));
+    }
+
+    private ExtensionReply ofAnalysis(ExtensionRequest request, ExportFormat format) {
+        CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(EXPORT_ID));
+        boolean redacts = request.flag(REDACT);
+        ExportDownload download = new ExportDownload(request, format, store.newRedactor()).about(analysis.id());
+        // A name can have what the redaction removes.
+        String name = redacts || analysis.name().isEmpty()
+                ? "analysis " + analysis.id().substring(analysis.project().length() + 1)
+                : analysis.name();
+        if (format == ExportFormat.HTML || (format == ExportFormat.JSON && !request.has(TABLE))) {
+            return download.of(
+                    name, out -> exports.write(analysis, format, new ReportExporter.Options(redacts, false), out));
+        }
+        ExportTableSchema table = table(request, analysis);
+        if (table != ExportTableSchema.RECORDS) {
+            return download.ofTable(table, name + " " + table.text(), 0, rows -> {
+                for (JsonNode row : exports.rows(analysis, table)) {
+                    rows.add(ExportRow.of(row));
+                }
+            });
+        }
+        ExportRecordReader records = ExportRecordReader.of(store, analysis);
+        long all = analysis.report().summary().records();
+        long missing = records.missing(() -> !request.caller().isGone()).orElse(all);
+        if (missing > 0 && !request.flag(PARTIAL)) {
+            throw new SynapException(
+                    ErrorCode.RECORDS_EXPIRED,
+                    missing + " of the " + all + " records of this analysis have expired or were deleted; partial=true"
+                            + " exports the others, and the report and the other tables are still whole");
+        }
+        return download.ofTable(table, name + " records", missing, rows -> {
+            if (write(request, records, rows) < all - missing) {
+                throw ExportRecordReader.removed();
+            }
+        });
+    }
+
+    private static ExportTableSchema table(ExtensionRequest request, CompletedAnalysis analysis) {
+        String name = request.text(TABLE, analysis.room().isEmpty() ? "records" : "patterns");
+        if (name.equals("records") && !analysis.room().isEmpty()) {
+            throw ExtensionRequest.invalid(
+                    "an analysis of a room keeps no records; read the room, or choose another table");
+        }
+        return LowerCaseEnum.find(ExportTableSchema.values(), name)
+                .orElseThrow(() -> ExtensionRequest.invalid(
+                        "table must be one of " + String.join(", ", LowerCaseEnum.texts(ExportTableSchema.values()))));
+    }
+
+    private long write(ExtensionRequest request, ExportRecordReader records, ExportDownload.Sink rows)
+            throws IOException {
+        LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), request.project());
+        long count = records.forEach(record -> rows.add(new ExportRow.OfRecord(record, names)), () -> {
+            request.caller().require(Permission.READ, request.project());
+            return !request.caller().isGone();
+        });
+        if (count < 0) {
+            throw new IOException("the client has left");
+        }
+        return count;
+    }
+}

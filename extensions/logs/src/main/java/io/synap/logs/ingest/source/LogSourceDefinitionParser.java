@@ -1,0 +1,153 @@
+package io.synap.logs.ingest.source;
+
+import static io.synap.logs.descriptor.LogCommandFields.ID;
+import static io.synap.logs.descriptor.LogCommandFields.NAME;
+import static io.synap.logs.descriptor.LogSourceDescriptors.COMMAND;
+import static io.synap.logs.descriptor.LogSourceDescriptors.FROM;
+import static io.synap.logs.descriptor.LogSourceDescriptors.HEADERS;
+import static io.synap.logs.descriptor.LogSourceDescriptors.INTERVAL_MS;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PATH;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PORT;
+import static io.synap.logs.descriptor.LogSourceDescriptors.PROTOCOL;
+import static io.synap.logs.descriptor.LogSourceDescriptors.TYPE;
+import static io.synap.logs.descriptor.LogSourceDescriptors.URL;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.text.LowerCaseEnum;
+import io.synap.logs.descriptor.LogSourceDescriptors;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogSourceDefinition;
+import io.synap.protocol.command.Field;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Reads the definition of a source from a request. Its methods throw INVALID_ARGUMENT. Stateless. */
+final class LogSourceDefinitionParser {
+    private static final int NAME_CHARS_MAX = 200;
+    private static final int TEXT_CHARS_MAX = 2048;
+    private static final int PORT_MAX = 65_535;
+    private static final int HEADERS_MAX = 16;
+    private static final int HEADER_CHARS_MAX = 8 << 10;
+    private static final long INTERVAL_MILLIS_MIN = 100;
+    private static final long INTERVAL_MILLIS_MAX = Duration.ofDays(1).toMillis();
+    private static final long POLL_MILLIS = 10_000;
+    private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_-]+");
+    private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
+    private static final Pattern OWN_HEADER =
+            Pattern.compile("host|connection|upgrade|expect|te|range|if-.*|content-length|(accept|transfer)-encoding");
+
+    private LogSourceDefinitionParser() {}
+
+    /** @param id for a request that has none */
+    static LogSourceDefinition of(ExtensionRequest request, String id, long nowMillis) {
+        LogSourceType type = LogSourceType.named(request.text(TYPE))
+                .orElseThrow(() ->
+                        ExtensionRequest.invalid("type must be one of " + LowerCaseEnum.texts(LogSourceType.values())));
+        for (Field field : LogSourceDescriptors.TYPE_SETTINGS.fields()) {
+            String name = field.name();
+            if (request.has(field) && !type.takes(name)) {
+                throw ExtensionRequest.invalid("a source of the type " + type.text() + " has no " + name);
+            }
+        }
+        if (type.takes("port") && !request.has(PORT)) {
+            throw ExtensionRequest.invalid("port is missing");
+        }
+        String checkedId = LogProjectStore.checkId("source", request.text(ID, id));
+        return new LogSourceDefinition(
+                request.project(),
+                checkedId,
+                request.has(NAME) ? text(request, NAME, NAME_CHARS_MAX) : checkedId,
+                type.text(),
+                type.takes("protocol") ? choice(request, PROTOCOL, "both", "tcp", "udp") : "",
+                (int) request.integer(PORT, 0, 1, PORT_MAX),
+                type.takes("path") ? path(text(request, PATH, TEXT_CHARS_MAX)) : "",
+                type.takes("from") ? choice(request, FROM, "beginning", "end") : "",
+                type.takes("command") ? text(request, COMMAND, NAME_CHARS_MAX) : "",
+                type.takes("url") ? url(text(request, URL, TEXT_CHARS_MAX)) : "",
+                headers(request),
+                request.integer(
+                        INTERVAL_MS,
+                        type == LogSourceType.HTTP ? POLL_MILLIS : 0,
+                        INTERVAL_MILLIS_MIN,
+                        INTERVAL_MILLIS_MAX),
+                false,
+                nowMillis,
+                0);
+    }
+
+    private static String text(ExtensionRequest request, Field field, int charsMax) {
+        String text = request.text(field);
+        if (text.isBlank() || text.length() > charsMax || text.chars().anyMatch(Character::isISOControl)) {
+            throw ExtensionRequest.invalid(field + " has 1 to " + charsMax + " characters, and no control characters");
+        }
+        return text;
+    }
+
+    /** @param choices the default first */
+    private static String choice(ExtensionRequest request, Field field, String... choices) {
+        String text = request.text(field, choices[0]);
+        if (!List.of(choices).contains(text)) {
+            throw ExtensionRequest.invalid(field + " must be one of " + List.of(choices));
+        }
+        return text;
+    }
+
+    private static String path(String text) {
+        try {
+            Path path = Path.of(text);
+            Path folder = path.getParent();
+            if (path.isAbsolute()
+                    && folder != null
+                    && path.equals(path.normalize())
+                    && !folder.toString().contains("*")) {
+                var _ = LogFileFinder.patternOf(path);
+                return path.toString();
+            }
+        } catch (IllegalArgumentException malformed) {
+            throw ExtensionRequest.invalid("path is neither the name of a file nor a pattern");
+        }
+        throw ExtensionRequest.invalid(
+                "path must be absolute, without . and .., and only its last part can be a pattern");
+    }
+
+    private static String url(String text) {
+        String wanted =
+                "url must be like http://host:port/path or https://host/path, without a user; send credentials in"
+                        + " headers";
+        return AllowedHosts.url(text).orElseThrow(() -> ExtensionRequest.invalid(wanted));
+    }
+
+    private static Map<String, String> headers(ExtensionRequest request) {
+        JsonNode given = request.json(HEADERS);
+        if (request.has(HEADERS)
+                && (!given.isObject()
+                        || given.size() > HEADERS_MAX
+                        || given.toString().length() > HEADER_CHARS_MAX)) {
+            throw ExtensionRequest.invalid("headers must be an object with at most " + HEADERS_MAX + " members and "
+                    + HEADER_CHARS_MAX + " characters");
+        }
+        Map<String, String> headers = new TreeMap<>();
+        for (Map.Entry<String, JsonNode> each : given.properties()) {
+            String name = each.getKey().toLowerCase(Locale.ROOT);
+            if (!HEADER_NAME.matcher(name).matches()
+                    || !each.getValue().isTextual()
+                    || !HEADER_VALUE.matcher(each.getValue().textValue()).matches()) {
+                throw ExtensionRequest.invalid(
+                        "the name of a header has letters, digits, - and _, and its value is a string in printable"
+                                + " ASCII");
+            }
+            if (OWN_HEADER.matcher(name).matches()) {
+                throw ExtensionRequest.invalid("the source sets the header " + name + " itself");
+            }
+            headers.put(name, each.getValue().textValue());
+        }
+        return headers;
+    }
+}

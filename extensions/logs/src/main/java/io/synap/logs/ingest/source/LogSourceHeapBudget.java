@@ -1,0 +1,29 @@
+package io.synap.logs.ingest.source;
+
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The heap budget of all sources. Thread-safe. */
+final class LogSourceHeapBudget {
+    static final int UNFINISHED_BYTES_MAX = 12 << 20;
+
+    private static final long PENDING_BYTES_MAX = 16 << 20;
+    private static final long PENDING_BYTES_EACH_MAX = 8 << 20;
+
+    /** Bytes for long messages that have not arrived completely. */
+    final Semaphore unfinished = new Semaphore(UNFINISHED_BYTES_MAX);
+
+    /** For the sources that hold a part of a file. */
+    final Semaphore readers = new Semaphore(4, true);
+
+    /** For the sources that wait for an answer over HTTP, or hold one. */
+    final Semaphore requests = new Semaphore(8, true);
+
+    /** The open line buffers. */
+    final AtomicInteger openBuffers = new AtomicInteger();
+
+    /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */
+    long pendingBytesMax() {
+        return Math.min(PENDING_BYTES_EACH_MAX, PENDING_BYTES_MAX / Math.max(1, openBuffers.get()));
+    }
+}

@@ -1,0 +1,58 @@
+package io.synap.logs.ingest.source;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The sockets of sources, which the server provides. Thread-safe. */
+public interface LogSourceTransport {
+    /** An open port. */
+    interface Port extends AutoCloseable {
+        /** The number of refused connections, or of datagrams that the kernel dropped, since the port was opened. */
+        long lost();
+
+        /** Ends the connections, and waits for their receivers. */
+        @Override
+        void close();
+    }
+
+    /**
+     * The answer to a GET.
+     *
+     * @param headers with names in lower case
+     * @param body the part that was asked for, from the start of an array; empty unless the status is 200 or 206
+     * @param more whether the body goes on after that part
+     */
+    record Response(int status, Map<String, String> headers, ByteBuffer body, boolean more) {}
+
+    /** @param receiver reads a connection to its end, on a thread for that connection */
+    Port listenTcp(String host, int port, Consumer<InputStream> receiver) throws IOException;
+
+    /** @param receiver gets the sender and the bytes of each datagram, on one thread */
+    Port listenUdp(String host, int port, BiConsumer<InetAddress, byte[]> receiver) throws IOException;
+
+    List<InetAddress> resolve(String host) throws IOException;
+
+    /**
+     * Sends a GET to this address, whatever the host of the URL resolves to, and follows no redirect. Cancelling the result
+     * closes the connection.
+     *
+     * @param from the first byte of the body that is wanted; the bytes before it are skipped if the server sends them
+     */
+    CompletableFuture<Response> get(URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax);
+
+    /**
+     * Counts a file that stays open among the connections of the process.
+     *
+     * @return ends that
+     * @throws IOException if the limit of open files is reached
+     */
+    Runnable reserveFile() throws IOException;
+}

@@ -1,0 +1,262 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The tokens of one message, each as a number and as a place in the message. A word is a hash, which is negative unless the
+ * word is probably a value. A punctuation mark is its character, and a variable is {@link #VARIABLE}. Lists of variables shrink to
+ * one while they are added, so that their length does not change the pattern. Confined to one thread, and used again for the next message.
+ */
+final class LogMessageTokens {
+    /** A set of positions fits into a {@code long}. */
+    static final int COUNT_MAX = 60;
+
+    /** A value that looks like a variable, such as a number. */
+    static final int VARIABLE = 0;
+
+    /** Only in patterns: a position where words were seen to vary. It matches a word or a variable. */
+    static final int ANY = 1;
+
+    static final String PLACEHOLDER = "<*>";
+
+    private static final String LIST_MARKS = ",:;|-";
+    private static final int REPEAT_TOKENS_MAX = 8;
+    /** Above all characters, so that no first letter of another word cancels it. */
+    private static final int NUMBERED_WORD_SEED = 1 << Character.SIZE;
+
+    private static final int VALUE_MIN = 1 << 30;
+    private static final int EXTENSION_CHARS_MAX = 40;
+
+    private final int[] values = new int[COUNT_MAX];
+    private final int[] starts = new int[COUNT_MAX];
+    private final int[] ends = new int[COUNT_MAX];
+    /** Where the constant text of a token ends; a variable follows if this is before its end. */
+    private final int[] constantEnds = new int[COUNT_MAX];
+
+    private String line = "";
+    private int count;
+    /** No token after this index has a variable. */
+    private int lastVariable;
+
+    static boolean isWord(int token) {
+        return token < 0 || isValue(token);
+    }
+
+    /** Whether it is a word whose form or place suggests a value. */
+    static boolean isValue(int token) {
+        return token >= VALUE_MIN;
+    }
+
+    /** The position-independent bits of a word's hash. */
+    static int spelling(int word) {
+        return word & (VALUE_MIN - 1);
+    }
+
+    static int spelling(String word) {
+        return spelling(textHash(0, word, 0, word.length()));
+    }
+
+    private static int textHash(int seed, String text, int start, int end) {
+        int hash = seed;
+        for (int i = start; i < end; i++) {
+            hash = (hash ^ text.charAt(i)) * 0x01000193;
+        }
+        return hash;
+    }
+
+    static boolean isMark(int token) {
+        return token > ANY && token < VALUE_MIN;
+    }
+
+    void clear(String next) {
+        line = next;
+        count = 0;
+    }
+
+    boolean isFull() {
+        return count == COUNT_MAX;
+    }
+
+    /** The token at this distance from the end, counted from 1; a blank if there are fewer. */
+    int last(int distance) {
+        return distance > count ? ' ' : values[count - distance];
+    }
+
+    void mark(int start, int end) {
+        char mark = line.charAt(start);
+        add(mark, start, end, end);
+        if (mark == ')' && last(2) == VARIABLE && last(3) == '(' && last(4) == VARIABLE) {
+            // The same value in another form: 1190 bytes (1.16 KB).
+            count -= 3;
+        }
+        dropRepeat();
+    }
+
+    /** Adds a word. Characters from {@code constantEnd} on, such as the 0 of eth0, can vary. */
+    void word(int start, int constantEnd, int end) {
+        int hash = textHash(constantEnd < end ? NUMBERED_WORD_SEED : 0, line, start, constantEnd);
+        add(hash | Integer.MIN_VALUE, start, constantEnd, end);
+        dropRepeat();
+    }
+
+    /** Adds a word or phrase that is probably a value. The template has its text until a message has another value there. */
+    void value(int start, int end) {
+        add(spelling(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
+        dropRepeat();
+    }
+
+    void variable(int start, int end) {
+        if (last(2) == VARIABLE && isMark(last(1)) && LIST_MARKS.indexOf(last(1)) >= 0) {
+            count--;
+        }
+        if (last(1) != VARIABLE) {
+            add(VARIABLE, start, start, end);
+            dropRepeat();
+        } else {
+            extend(end);
+        }
+    }
+
+    /** Lets the value of the last token, which is a variable, end later. */
+    void extend(int end) {
+        if (end - ends[count - 1] <= EXTENSION_CHARS_MAX) {
+            ends[count - 1] = end;
+        }
+    }
+
+    private void add(int value, int start, int constantEnd, int end) {
+        if (!isFull()) {
+            lastVariable = value == VARIABLE || constantEnd < end ? count : Math.min(lastVariable, count - 1);
+            values[count] = value;
+            starts[count] = start;
+            constantEnds[count] = constantEnd;
+            ends[count++] = end;
+        }
+    }
+
+    /** Drops the last tokens if they contain a variable and repeat those before them. */
+    private void dropRepeat() {
+        int token = values[count - 1];
+        for (int length = Math.max(1, count - lastVariable);
+                length <= REPEAT_TOKENS_MAX && 2 * length <= count;
+                length++) {
+            int from = count - length;
+            if (values[from - 1] == token
+                    && Arrays.equals(values, from - length, from, values, from, count)
+                    && hasVariable(from, count)) {
+                count = from;
+                return;
+            }
+        }
+    }
+
+    private boolean hasVariable(int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (constantEnds[i] < ends[i] || values[i] == VARIABLE) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    int words() {
+        int words = 0;
+        for (int i = 0; i < count; i++) {
+            words += isWord(values[i]) ? 1 : 0;
+        }
+        return words;
+    }
+
+    /** The simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0). */
+    List<int[]> simpler() {
+        List<int[]> all = new ArrayList<>();
+        for (int from = 0, next = 1; next <= count; next++) {
+            if (next == count || startsAfterBlank(next)) {
+                int to = isMark(values[next - 1]) && ",;:.".indexOf(values[next - 1]) >= 0 ? next - 1 : next;
+                if (to - from > 1 && hasVariable(from, to) && words() > 2) {
+                    int[] simpler = Arrays.copyOf(values, count - (to - from - 1));
+                    simpler[from] = VARIABLE;
+                    System.arraycopy(values, to, simpler, from + 1, count - to);
+                    all.add(simpler);
+                }
+                from = next;
+            }
+        }
+        return all;
+    }
+
+    /**
+     * Joins the tokens of a value such as LOCAL(0), so that each position is that of the pattern.
+     *
+     * @return false if the message has several such values
+     */
+    boolean alignWith(int[] pattern) {
+        int extra = count - pattern.length;
+        for (int from = 0; extra > 0 && from < pattern.length; from++) {
+            if (!isWord(pattern[from]) && !isMark(pattern[from]) && matches(pattern, from + 1, extra)) {
+                System.arraycopy(starts, from + 1 + extra, starts, from + 1, pattern.length - from - 1);
+                System.arraycopy(ends, from + extra, ends, from, pattern.length - from);
+                count = pattern.length;
+                return true;
+            }
+            if (pattern[from] != ANY && pattern[from] != values[from]) {
+                break;
+            }
+        }
+        return extra == 0;
+    }
+
+    private boolean matches(int[] pattern, int from, int shift) {
+        for (int i = from; i < pattern.length; i++) {
+            if (pattern[i] != ANY && pattern[i] != values[i + shift]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The text of a token, cut to this length. */
+    String text(int position, int charsMax) {
+        return PatternStrings.cut(line, starts[position], ends[position], charsMax);
+    }
+
+    /** Lets go of the message, which can be long. */
+    void release() {
+        clear("");
+    }
+
+    private boolean startsAfterBlank(int index) {
+        return index > 0 && VariableMasker.isBlank(line.charAt(starts[index] - 1));
+    }
+
+    int[] toArray() {
+        return Arrays.copyOf(values, count);
+    }
+
+    long hash() {
+        return hash(values, count);
+    }
+
+    /** Ids of patterns are such hashes, so this function must never change. */
+    static long hash(int[] tokens, int count) {
+        long hash = count + 1L;
+        for (int i = 0; i < count; i++) {
+            hash = (hash ^ tokens[i]) * 0x9E3779B97F4A7C15L;
+            hash ^= hash >>> 29;
+        }
+        return hash;
+    }
+
+    /** The text of each token in a template, after a blank if the message has one there. */
+    String[] pieces() {
+        String[] pieces = new String[count];
+        for (int i = 0; i < count; i++) {
+            pieces[i] = (startsAfterBlank(i) ? " " : "")
+                    + line.substring(starts[i], constantEnds[i])
+                    + (values[i] == VARIABLE || constantEnds[i] < ends[i] ? PLACEHOLDER : "");
+        }
+        return pieces;
+    }
+}

@@ -1,0 +1,47 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.Arrays;
+import java.util.HexFormat;
+
+/** Small sets of hashes as arrays, which are never changed, and a hash as the id of a pattern. */
+final class SmallHashSets {
+    static final long[] NONE = {};
+
+    private SmallHashSets() {}
+
+    static String toId(long hash) {
+        return "p" + HexFormat.of().toHexDigits(hash);
+    }
+
+    static long ofId(String id) {
+        return HexFormat.fromHexDigitsToLong(id, 1, id.length());
+    }
+
+    /** -1 if it is absent. */
+    static int indexOf(long[] set, long value) {
+        for (int i = 0; i < set.length; i++) {
+            if (set[i] == value) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** A full set stays as it is. */
+    static long[] with(long[] set, long value, int sizeMax) {
+        if (set.length >= sizeMax || indexOf(set, value) >= 0) {
+            return set;
+        }
+        long[] larger = Arrays.copyOf(set, set.length + 1);
+        larger[set.length] = value;
+        return larger;
+    }
+
+    static long[] union(long[] set, long[] more, int sizeMax) {
+        long[] all = set;
+        for (long each : more) {
+            all = with(all, each, sizeMax);
+        }
+        return all;
+    }
+}

@@ -1,0 +1,112 @@
+package io.synap.logs.mining.worker;
+
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.RawLineBatch;
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A source or a file of a project: its counts, and a parser for each of its streams. Confined to one thread at a time. */
+final class LogSourceParseState {
+    /** The format of a further stream replaces that of the least recently used one, which is then detected again. */
+    private static final int STREAMS_MAX = 256;
+
+    /** Only the most recently used ones are known after a restart. */
+    private static final int STORED_STREAMS_MAX = 32;
+
+    private static final int STREAM_BYTES = 400;
+
+    private final String id;
+    private final IngestCounts tally;
+    /** A parser, or its saved form until it is needed. */
+    private final LinkedHashMap<String, Object> parsers = new LinkedHashMap<>();
+
+    private long firstMillis;
+    private long lastMillis;
+    private String position;
+    private boolean ended;
+
+    LogSourceParseState(LogSourceProgress state) {
+        id = state.source();
+        tally = new IngestCounts(state.lines(), state.entries(), state.bytes(), state.problems(), state.formats());
+        parsers.putAll(state.parsers());
+        firstMillis = state.firstMillis();
+        lastMillis = state.lastMillis();
+        position = state.position();
+        ended = state.ended();
+    }
+
+    /** Parses lines of one stream. */
+    List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
+        String key = Integer.toHexString(lines.getFirst().stream().hashCode());
+        // A parser that throws is not used again.
+        LogStreamParser parser = switch (parsers.remove(key)) {
+            case LogStreamParser known -> known;
+            case null -> new LogStreamParser("");
+            case Object saved -> new LogStreamParser(saved.toString());
+        };
+        List<ParsedLogEntry> entries = parser.parse(lines, zone, nowMillis);
+        parsers.put(key, parser);
+        if (parsers.size() > STREAMS_MAX) {
+            parsers.pollFirstEntry();
+        }
+        return entries;
+    }
+
+    void processed(RawLineBatch batch, IngestCounts counts, long receivedMillis) {
+        tally.add(counts);
+        firstMillis = firstMillis == 0 ? receivedMillis : firstMillis;
+        lastMillis = receivedMillis;
+        position = batch.position().isEmpty() ? position : batch.position();
+        ended = batch.last();
+        if (ended) {
+            forgetStreams();
+        }
+    }
+
+    /** Their formats are detected again. */
+    void forgetStreams() {
+        parsers.clear();
+    }
+
+    /** Whether its state is needed to continue, and not only for statistics. */
+    boolean hasPosition() {
+        return !position.isEmpty();
+    }
+
+    /** About how much heap the parsers use. */
+    long streamBytes() {
+        long bytes = 0;
+        for (Object each : parsers.values()) {
+            bytes += STREAM_BYTES + (each instanceof LogStreamParser parser ? parser.bytes() : 0);
+        }
+        return bytes;
+    }
+
+    LogSourceProgress state() {
+        Map<String, String> saved = new LinkedHashMap<>();
+        parsers.entrySet().stream()
+                .skip(Math.max(0, parsers.size() - STORED_STREAMS_MAX))
+                .forEach(each -> saved.put(
+                        each.getKey(),
+                        each.getValue() instanceof LogStreamParser parser
+                                ? parser.save()
+                                : each.getValue().toString()));
+        return new LogSourceProgress(
+                id,
+                tally.lines,
+                tally.entries,
+                tally.bytes,
+                tally.problems,
+                tally.formats,
+                firstMillis,
+                lastMillis,
+                position,
+                ended,
+                saved);
+    }
+}

@@ -1,0 +1,180 @@
+package io.synap.logs.mining.worker;
+
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.PublishedEvent;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.transport.Caller;
+import io.synap.extension.storage.StorageCalls;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.MiningCheckpoint;
+import io.synap.protocol.error.ErrorCode;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Loads and writes the state of a project. Confined to one thread at a time.
+ *
+ * <p>A checkpoint is appended atomically with what has changed, with stream ids that follow from its number. So of two
+ * workers that have loaded the same checkpoint only one can write the next; the other fails with EVENT_ID_TOO_SMALL.
+ */
+final class MiningCheckpointStore {
+    /** Of one command, with the checkpoint. */
+    private static final int EVENTS_MAX = 1000;
+
+    /** With the changes of one more batch, they must fit into a message of a WebSocket. */
+    private static final long CHANGED_BYTES_MAX = 5 << 19;
+
+    private static final int SMALL_BYTES = 2048;
+
+    /** The heap of an entry of {@link #offsets}. */
+    private static final int KEY_BYTES = 120;
+    /** More offsets are joined to ranges. Evicted patterns were written long ago, so they lie together. */
+    private static final int SINGLE_OFFSETS_MAX = 256;
+
+    private static final int REMOVALS_AT_ONCE = 512;
+
+    private record Change(String key, NewEvent<byte[]> event) {}
+
+    private final LogProjectRooms rooms;
+    /** The first part of all stream ids, which is greater in a project that was created again. */
+    private final String generation;
+
+    private final Map<String, Long> offsets = new HashMap<>();
+    private final List<Change> changes = new ArrayList<>();
+    private final List<Long> obsolete = new ArrayList<>();
+    private final MiningCheckpoint loaded;
+    /** The sizes of what is larger than {@link #SMALL_BYTES}. */
+    private final Map<String, Integer> large = new HashMap<>();
+
+    private long largeBytes;
+    private int largestBytes;
+
+    /** @param restore gets each pattern and source, the least recently written one first */
+    MiningCheckpointStore(LogProjectRooms rooms, Consumer<RoomEvent<byte[]>> restore) {
+        this.rooms = rooms;
+        String last = rooms.state().info().lastStreamId();
+        generation = last.substring(0, last.indexOf('-') + 1);
+        // If another worker writes meanwhile, this checkpoint is too old to be followed.
+        loaded = rooms.checkpoint();
+        rooms.state().events(From.first()).forEach(event -> {
+            if (loaded.isObsolete(event.offset())) {
+                obsolete.add(event.offset());
+            } else if (!event.type().orElse("").equals(LogProjectRooms.CHECKPOINT)) {
+                offsets.put(event.key().orElse(""), event.offset());
+                measure(event.key().orElse(""), event.value().length);
+                restore.accept(event);
+            }
+        });
+    }
+
+    MiningCheckpoint loaded() {
+        return loaded;
+    }
+
+    /** Adds or replaces something with the next checkpoint. */
+    void put(String type, String key, byte[] data) {
+        changes.add(new Change(key, NewEvent.of(data).type(type)));
+        offsets.putIfAbsent(key, -1L);
+        measure(key, data.length);
+    }
+
+    private void measure(String key, int bytes) {
+        Integer before = bytes > SMALL_BYTES ? large.put(key, bytes) : large.remove(key);
+        largeBytes += (bytes > SMALL_BYTES ? bytes : 0) - (before == null ? 0 : before);
+        largestBytes = Math.max(largestBytes, bytes);
+    }
+
+    /** Whether the command with so many changes may have no capacity for those of one more batch. */
+    boolean isFull(int changed, int nextLines) {
+        long bytes = (long) changed * SMALL_BYTES + Math.min(largeBytes, (long) changed * largestBytes);
+        return changed + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
+    }
+
+    /** Removes something with the next checkpoint, if it is stored. */
+    void remove(String key) {
+        measure(key, 0);
+        Long offset = offsets.remove(key);
+        if (offset != null) {
+            obsolete.add(offset);
+        }
+    }
+
+    /** Where something is that was loaded or written. */
+    long offset(String key) {
+        return Objects.requireNonNull(offsets.get(key));
+    }
+
+    /** The next checkpoint's count of patterns and sources. */
+    int size() {
+        return offsets.size();
+    }
+
+    long bytes() {
+        return (long) offsets.size() * KEY_BYTES;
+    }
+
+    /** For {@link MiningCheckpoint#obsolete}. */
+    List<Long> obsoleteRanges() {
+        obsolete.sort(null);
+        boolean joins = obsolete.size() > SINGLE_OFFSETS_MAX;
+        long[] live = joins
+                ? offsets.values().stream().mapToLong(each -> each).sorted().toArray()
+                : new long[0];
+        List<Long> bounds = new ArrayList<>();
+        for (long each : obsolete) {
+            boolean extendsLast = !bounds.isEmpty()
+                    && (bounds.getLast() == each
+                            || (joins
+                                    && Arrays.binarySearch(live, bounds.getLast() - 1)
+                                            == Arrays.binarySearch(live, each)));
+            if (extendsLast) {
+                bounds.removeLast();
+            } else {
+                bounds.add(each);
+            }
+            bounds.add(each + 1);
+        }
+        return bounds;
+    }
+
+    void write(MiningCheckpoint checkpoint) {
+        changes.add(new Change(
+                LogProjectRooms.CHECKPOINT,
+                NewEvent.of(SnakeCaseJson.write(checkpoint)).type(LogProjectRooms.CHECKPOINT)));
+        List<NewEvent<byte[]>> events = new ArrayList<>();
+        for (Change each : changes) {
+            // The second part starts far above that of the project's first stream id.
+            long sequence = (checkpoint.number() << 20) + events.size();
+            events.add(each.event().key(each.key()).streamId(generation + sequence));
+        }
+        List<PublishedEvent> written = rooms.state().publishAll(events);
+        for (int i = 0; i < changes.size() - 1; i++) {
+            offsets.put(changes.get(i).key(), written.get(i).offset());
+        }
+        changes.clear();
+        removeObsolete();
+    }
+
+    /** The next checkpoint names again those that a crash leaves. */
+    private void removeObsolete() {
+        for (int from = 0; from < obsolete.size(); from += REMOVALS_AT_ONCE) {
+            List<CompletionStage<Void>> removals =
+                    obsolete.subList(from, Math.min(obsolete.size(), from + REMOVALS_AT_ONCE)).stream()
+                            .map(rooms.state()::removeAsync)
+                            .toList();
+            for (CompletionStage<Void> each : removals) {
+                // A pattern that was learned again has replaced its event.
+                StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(each));
+            }
+        }
+        obsolete.clear();
+    }
+}

@@ -1,0 +1,314 @@
+package io.synap.logs.query.index;
+
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.command.ListQuerySchema;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectRooms;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.DocValuesSkipper;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.NumericDocValues;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.util.Bits;
+import org.apache.lucene.util.FixedBitSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One search, over the index as it was at its start. If its time is over or the index is damaged, a method returns early and the
+ * search {@link #isPartial}. Confined to one thread, which may wait. It must be closed.
+ */
+public final class LogIndexSearch implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogIndexSearch.class);
+
+    /** Is given records that are counted, in no order. */
+    public interface Counter {
+        /** @param bytes of the body */
+        void add(long timeNanos, long bytes);
+
+        /** Counts records whose times are from one to another. False if it needs them one by one. */
+        default boolean addAll(long firstNanos, long lastNanos, int count) {
+            return false;
+        }
+    }
+
+    /** Is given the records in the order of their times. */
+    public interface Reader {
+        /** Returns whether it wants more. */
+        boolean read(Found record, SearchHit hit);
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    /** A segment with the documents that can pass, which are found when they are first needed. */
+    final class Part {
+        final LuceneSegmentSearcher segment;
+        private SearchPredicate.@Nullable Match match;
+
+        private Part(LuceneSegmentSearcher segment) {
+            this.segment = segment;
+        }
+
+        SearchPredicate.Match match() throws IOException {
+            segment.checkTime();
+            if (match == null) {
+                match = criteria.condition.match(segment, scope(segment));
+            }
+            return match;
+        }
+    }
+
+    private final LogSearchCriteria criteria;
+    private final IndexRefreshCoordinator refreshCoordinator;
+    private final LogIndexView view;
+    private final LogIndexCheckpoint position;
+    private final Set<String> hidden;
+    private final LogIndexLag lag;
+    private final SearchHitFetcher fetcher;
+    private final long deadlineNanos;
+    private final List<Part> parts = new ArrayList<>();
+    private boolean isTimedOut;
+    private boolean isDamaged;
+    private @Nullable SearchHit reached;
+
+    /** A search's scope in its project: the event range, and the soft-deleted files. */
+    record Scope(LogProjectRooms rooms, LogIndexCheckpoint position, Set<String> hidden, LogIndexLag lag) {}
+
+    LogIndexSearch(
+            LogSearchCriteria criteria,
+            IndexRefreshCoordinator refreshCoordinator,
+            LogIndexView view,
+            Scope scope,
+            long deadlineNanos) {
+        this.criteria = criteria;
+        this.refreshCoordinator = refreshCoordinator;
+        this.view = view;
+        this.position = scope.position();
+        this.hidden = scope.hidden();
+        this.lag = scope.lag();
+        this.fetcher = new SearchHitFetcher(scope.rooms());
+        this.deadlineNanos = deadlineNanos;
+        guarded(this::findParts);
+    }
+
+    private void findParts() throws IOException {
+        DirectoryReader reader = view.reader();
+        if (reader == null || position.next() <= position.first() || criteria.fromNanos >= criteria.toNanos) {
+            return;
+        }
+        Term project = new Term(
+                LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(LuceneDocumentBuilder.PROJECT, criteria.project));
+        // The newest first, so that a partial count has those.
+        for (LeafReaderContext leaf : reader.leaves().reversed()) {
+            DocValuesSkipper times = leaf.reader().getDocValuesSkipper(LuceneDocumentBuilder.TIME);
+            if (times.maxValue() >= criteria.fromNanos
+                    && times.minValue() < criteria.toNanos
+                    && leaf.reader().docFreq(project) > 0) {
+                parts.add(new Part(new LuceneSegmentSearcher(leaf.reader(), deadlineNanos)));
+            }
+        }
+    }
+
+    /** The documents of the project in the range of time. */
+    private FixedBitSet scope(LuceneSegmentSearcher segment) throws IOException {
+        FixedBitSet all = segment.none();
+        all.set(0, all.length());
+        Bits live = segment.reader.getLiveDocs();
+        if (live != null) {
+            live.applyMask(all, 0);
+        }
+        all = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, all);
+        segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
+        segment.keepRange(
+                LuceneDocumentBuilder.PLACE, position.first() * LuceneDocumentBuilder.PLACES, Long.MAX_VALUE, all);
+        all.andNot(segment.withAnyKey("source", hidden, all));
+        return all;
+    }
+
+    private void guarded(Work work) {
+        try {
+            if (!isTimedOut && !isDamaged) {
+                work.run();
+            }
+        } catch (LuceneSegmentSearcher.SearchTimeout late) {
+            isTimedOut = true;
+        } catch (IOException | InternalError unreadable) {
+            damaged(unreadable);
+        } catch (RuntimeException | AssertionError failed) {
+            // Damaged files can make Lucene fail in any way. It never calls the code of the caller.
+            if (Stream.of(failed.getStackTrace())
+                            .noneMatch(frame -> frame.getClassName().startsWith("org.apache.lucene."))
+                    && !(failed instanceof IndexOutOfBoundsException)) {
+                throw failed;
+            }
+            damaged(failed);
+        }
+    }
+
+    private void damaged(Throwable failure) {
+        LOG.warn("a search has failed, so the index is checked", failure);
+        isDamaged = true;
+        refreshCoordinator.requestIntegrityCheck();
+    }
+
+    public LogIndexLag lag() {
+        return isDamaged
+                ? new LogIndexLag(
+                        lag.status().with(LogIndexStatus.State.STARTING, "the index cannot be read, and is checked"),
+                        lag.batches(),
+                        lag.millis())
+                : lag;
+    }
+
+    /** Whether its time was over before it had examined all records. */
+    public boolean isTimedOut() {
+        return isTimedOut;
+    }
+
+    /** Whether records can be missing for another reason than the usual delay of the index. */
+    public boolean isPartial() {
+        return isTimedOut
+                || isDamaged
+                || (lag.batches() > 0
+                        && (lag.status().state() != LogIndexStatus.State.READY
+                                || position.epoch() == LogIndexCheckpoint.NONE.epoch()));
+    }
+
+    /** The last record that {@link #read} has examined; null if there is none. */
+    public @Nullable SearchHit reached() {
+        return reached;
+    }
+
+    /** @param after null to start with the first record */
+    public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
+        guarded(() -> {
+            TimeOrderedHitIterator order = new TimeOrderedHitIterator(parts, newestFirst, after);
+            for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.ahead());
+                    !all.isEmpty();
+                    all = order.next(fetcher.ahead())) {
+                fetcher.expect(all.stream().map(each -> each.hit().place()).toList());
+                for (TimeOrderedHitIterator.Next each : all) {
+                    boolean isUnsure = each.part().match().unsure().get(each.document());
+                    Found record = fetcher.get(each.hit().place());
+                    reached = each.hit();
+                    if (record != null
+                            && (!isUnsure || criteria.condition.test(record))
+                            && !reader.read(record, each.hit())) {
+                        return;
+                    }
+                }
+            }
+        });
+    }
+
+    public long count() {
+        long[] count = {0};
+        guarded(() -> {
+            for (Part part : parts) {
+                count[0] += part.match().sure().cardinality();
+                readEach(part, part.match().unsure(), record -> count[0]++);
+            }
+        });
+        return count[0];
+    }
+
+    /** Two times, both included. It is empty if the first is later. */
+    public record Span(long firstNanos, long lastNanos) {}
+
+    /** The range of the search. Where that is open, it ends with the records that can pass. */
+    public Span span() {
+        Span span = new Span(
+                criteria.fromNanos == Long.MIN_VALUE ? outermost(false) : criteria.fromNanos,
+                criteria.toNanos == Long.MAX_VALUE ? outermost(true) : criteria.toNanos - 1);
+        return span.firstNanos() > span.lastNanos() || isTimedOut || isDamaged ? new Span(0, -1) : span;
+    }
+
+    private long outermost(boolean newest) {
+        long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
+        guarded(() -> new TimeOrderedHitIterator(parts, newest, null)
+                .next(1)
+                .forEach(first -> time[0] = first.hit().timeNanos()));
+        return time[0];
+    }
+
+    /**
+     * Counts the records by the value of a field.
+     *
+     * @param counters gets an empty text for no value, and can be asked several times for a value
+     * @throws SynapException INVALID_ARGUMENT if records have no such field
+     */
+    public void countBy(String field, Function<String, Counter> counters) {
+        if (!LuceneDocumentBuilder.isIndexed(field)) {
+            throw ExtensionRequest.invalid("'" + field + "' is no field to group by; use "
+                    + String.join(", ", LuceneDocumentBuilder.FIELDS) + " or " + ListQuerySchema.ATTRIBUTES + "NAME");
+        }
+        countBy(field, record -> LogRecordQuery.FIELDS.textOf(field, record), counters);
+    }
+
+    /** Counts the records by the labels of their streams. */
+    public void countByStream(Function<SortedMap<String, String>, Counter> counters) {
+        countBy(
+                LuceneDocumentBuilder.STREAM,
+                record -> LuceneDocumentBuilder.streamOf(record.labels()),
+                stream -> counters.apply(LuceneDocumentBuilder.labelsOf(stream)));
+    }
+
+    private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
+        guarded(() -> {
+            for (Part part : parts) {
+                LuceneSegmentSearcher segment = part.segment;
+                FixedBitSet unsure = SearchPredicate.Value.unindexed(
+                        segment, key, part.match().possible());
+                unsure.or(part.match().unsure());
+                FixedBitSet left = part.match().possible().clone();
+                left.andNot(unsure);
+                if (!left.scanIsEmpty()) {
+                    new LuceneFacetCounter(segment).countBy(key, left, counters);
+                }
+                readEach(
+                        part,
+                        unsure,
+                        record -> counters.apply(valueOf.apply(record))
+                                .add(record.timeNanos(), LuceneDocumentBuilder.bytesOf(record)));
+            }
+        });
+    }
+
+    /** Reads the records of some documents, and gives those that pass. */
+    private void readEach(Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
+        NumericDocValues places = part.segment.numbers(LuceneDocumentBuilder.PLACE);
+        for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
+            List<Long> next = new ArrayList<>();
+            for (int count = fetcher.ahead();
+                    next.size() < count && at < documents.length();
+                    at = LuceneSegmentSearcher.next(documents, at + 1)) {
+                next.add(LuceneSegmentSearcher.number(places, at));
+            }
+            fetcher.expect(next);
+            for (long place : next) {
+                part.segment.checkTime();
+                Found record = fetcher.get(place);
+                if (record != null && criteria.condition.test(record)) {
+                    passing.accept(record);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        view.close();
+    }
+}

@@ -1,0 +1,135 @@
+package io.synap.logs.query.index;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomInfo;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The index of a node, for all its projects. Its thread starts with the first search or with {@link #start}. A search first waits
+ * up to 5 seconds for records that are not indexed yet, unless they are many. Thread-safe; its methods wait.
+ *
+ * <p>Times are nanoseconds since 1970. A range includes its start, and not its end. The methods throw PROJECT_NOT_FOUND.
+ */
+public final class LogSearchIndex implements AutoCloseable {
+
+    private static final Duration WAIT_MAX = Duration.ofSeconds(5);
+    /** Of compressed records; it takes about a second to index so many. */
+    private static final long AWAITED_BYTES_MAX = 2 << 20;
+
+    /** @param partial whether the time was over, a limit was reached, or the index is rebuilt or paused */
+    public record Result<T>(T value, boolean partial, LogIndexLag lag) {}
+
+    private final LogProjectStore store;
+    private final LogIndexer indexer;
+    private @Nullable IndexRefreshCoordinator refreshCoordinator;
+
+    /** Starts nothing. */
+    public LogSearchIndex(LogProjectStore store) {
+        this.store = store;
+        this.indexer = new LogIndexer(store);
+    }
+
+    /** Follows the rooms from here on. Further calls do nothing. */
+    public void start() {
+        var _ = demand();
+    }
+
+    private synchronized IndexRefreshCoordinator demand() {
+        if (refreshCoordinator == null) {
+            refreshCoordinator = indexer.start();
+        }
+        return refreshCoordinator;
+    }
+
+    /** @param time after which the search returns what it has */
+    public LogIndexSearch search(LogSearchCriteria criteria, Duration time) {
+        return search(criteria, time, WAIT_MAX);
+    }
+
+    /** Does not wait for the index. It sees all that an earlier search has seen. */
+    public LogIndexSearch searchAtOnce(LogSearchCriteria criteria, Duration time) {
+        return search(criteria, time, Duration.ZERO);
+    }
+
+    private LogIndexSearch search(LogSearchCriteria criteria, Duration time, Duration waitMax) {
+        String project = criteria.project;
+        LogProjectRooms rooms = store.rooms(project);
+        Set<String> hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
+        RoomInfo room = rooms.records().info();
+        IndexRefreshCoordinator running = demand();
+        LogIndexView view = running.view(
+                project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
+        try {
+            LogIndexCheckpoint position = view.of(project, room);
+            LogIndexLag lag =
+                    new LogIndexLag(running.status(), position.behind(room), millisBehind(rooms, position, room));
+            LogIndexCheckpoint retained = position.withRange(LogIndexCheckpoint.firstOf(room), position.next());
+            LogIndexSearch.Scope scope = new LogIndexSearch.Scope(rooms, retained, hidden, lag);
+            return new LogIndexSearch(criteria, running, view, scope, System.nanoTime() + time.toNanos());
+        } catch (RuntimeException failed) {
+            view.close();
+            throw failed;
+        }
+    }
+
+    /** An index that has not looked at the project yet can have all of it. */
+    private static boolean isFar(LogIndexView view, String project, RoomInfo room) {
+        long bytes = view.of(project, room).behind(room) * (room.bytes() / Math.max(1, room.length()));
+        return view.positions().containsKey(project) && bytes > AWAITED_BYTES_MAX;
+    }
+
+    private long millisBehind(LogProjectRooms rooms, LogIndexCheckpoint position, RoomInfo room) {
+        if (position.behind(room) == 0) {
+            return 0;
+        }
+        return rooms
+                .records()
+                .read(ReadOptions.from(From.offset(position.next())).limit(1))
+                .events()
+                .stream()
+                .mapToLong(event ->
+                        Math.max(1, store.nowMillis() - event.timestamp().toEpochMilli()))
+                .sum();
+    }
+
+    /** The current indexing lag. */
+    public LogIndexLag lag(String project) {
+        return lag(project, Duration.ZERO);
+    }
+
+    /** The indexing lag after the wait of a search. */
+    public LogIndexLag awaitedLag(String project) {
+        return lag(project, WAIT_MAX);
+    }
+
+    private LogIndexLag lag(String project, Duration waitMax) {
+        try (LogIndexSearch search = search(
+                new LogSearchCriteria(project, 0, 0, new SearchPredicate.All(List.of())), Duration.ZERO, waitMax)) {
+            return search.lag();
+        }
+    }
+
+    /**
+     * The number of records that a search finds.
+     *
+     * @param arguments see {@link LogSearchCriteria#of}, which also checks them without a search
+     */
+    public Result<Long> count(String project, ObjectNode arguments, Duration time) {
+        try (LogIndexSearch search = search(LogSearchCriteria.of(store, project, arguments), time)) {
+            return new Result<>(search.count(), search.isPartial(), search.lag());
+        }
+    }
+
+    @Override
+    public void close() {
+        indexer.close();
+    }
+}

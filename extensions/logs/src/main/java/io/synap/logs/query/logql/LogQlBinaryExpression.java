@@ -1,0 +1,178 @@
+package io.synap.logs.query.logql;
+
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * An operator between series, or between series and a number.
+ *
+ * @param isBool a comparison gives 1 or 0, and drops nothing
+ */
+record LogQlBinaryExpression(
+        LogQlOperator operator,
+        boolean isBool,
+        Matching matching,
+        LogQlMetricExpression left,
+        LogQlMetricExpression right)
+        implements LogQlMetricExpression {
+    /** The side on which several series can have the same partner. */
+    enum Cardinality {
+        NONE,
+        LEFT,
+        RIGHT
+    }
+
+    /**
+     * The vector matching of the two operands.
+     *
+     * @param included the labels that a result takes from the side that is not {@code many}
+     */
+    record Matching(LabelGrouping on, Cardinality many, Set<String> included) {}
+
+    @Override
+    public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
+        if (left instanceof Scalar(double number)) {
+            return withNumber(evaluation, right.evaluate(evaluation), number, true);
+        }
+        if (right instanceof Scalar(double number)) {
+            return withNumber(evaluation, left.evaluate(evaluation), number, false);
+        }
+        List<LogQlSeries> lefts = left.evaluate(evaluation);
+        List<LogQlSeries> rights = right.evaluate(evaluation);
+        if (operator == LogQlOperator.OR) {
+            return union(evaluation, lefts, filter(evaluation, rights, lefts, false));
+        }
+        if (operator.isOfSets()) {
+            return filter(evaluation, lefts, rights, operator == LogQlOperator.AND);
+        }
+        return matching.many() == Cardinality.RIGHT ? join(evaluation, rights, lefts) : join(evaluation, lefts, rights);
+    }
+
+    @Override
+    public boolean isSorted() {
+        return (left.isSorted() && right instanceof Scalar) || (left instanceof Scalar && right.isSorted());
+    }
+
+    private List<LogQlSeries> withNumber(
+            LogQlMetricContext evaluation, List<LogQlSeries> all, double number, boolean isNumberLeft) {
+        for (LogQlSeries series : all) {
+            evaluation.visit(evaluation.steps.count());
+            evaluation.forEachValue(series, step -> {
+                double value = series.value(step);
+                double result = isNumberLeft ? operator.apply(number, value) : operator.apply(value, number);
+                if (!isFilter()) {
+                    series.set(step, result);
+                } else if (result == 0) {
+                    series.remove(step);
+                }
+            });
+        }
+        return all;
+    }
+
+    /** Keeps the values that have a partner, or those that have none. */
+    private List<LogQlSeries> filter(
+            LogQlMetricContext evaluation, List<LogQlSeries> all, List<LogQlSeries> others, boolean needsPartner) {
+        Map<SortedMap<String, String>, BitSet> partners = new HashMap<>();
+        for (LogQlSeries other : others) {
+            evaluation.forEachValue(
+                    other, partners.computeIfAbsent(matching.on().of(other.labels()), _ -> new BitSet())::set);
+        }
+        for (LogQlSeries series : all) {
+            evaluation.visit(evaluation.steps.count());
+            BitSet steps = partners.getOrDefault(matching.on().of(series.labels()), new BitSet());
+            evaluation.forEachValue(series, step -> {
+                if (steps.get(step) != needsPartner) {
+                    series.remove(step);
+                }
+            });
+        }
+        return all;
+    }
+
+    private static List<LogQlSeries> union(
+            LogQlMetricContext evaluation, List<LogQlSeries> lefts, List<LogQlSeries> rights) {
+        Map<SortedMap<String, String>, LogQlSeries> results = new LinkedHashMap<>();
+        lefts.forEach(series -> results.put(series.labels(), series));
+        for (LogQlSeries series : rights) {
+            LogQlSeries same = results.putIfAbsent(series.labels(), series);
+            if (same != null) {
+                evaluation.forEachValue(series, step -> same.set(step, series.value(step)));
+            }
+        }
+        return List.copyOf(results.values());
+    }
+
+    private List<LogQlSeries> join(LogQlMetricContext evaluation, List<LogQlSeries> many, List<LogQlSeries> ones) {
+        Map<SortedMap<String, String>, LogQlSeries> results = new LinkedHashMap<>();
+        Map<SortedMap<String, String>, List<LogQlSeries>> partners =
+                matching.on().split(ones);
+        matching.on().split(many).forEach((key, members) -> {
+            LogQlSeries[] partnerAt = partnerAtEachStep(evaluation, key, partners.getOrDefault(key, List.of()));
+            BitSet matched = new BitSet();
+            for (LogQlSeries series : members) {
+                Map<LogQlSeries, LogQlSeries> resultOf = new HashMap<>();
+                evaluation.forEachValue(series, step -> {
+                    LogQlSeries partner = partnerAt[step];
+                    if (partner == null) {
+                        return;
+                    }
+                    LogQlSeries result = resultOf.computeIfAbsent(
+                            partner, _ -> results.computeIfAbsent(labels(series, partner), evaluation::series));
+                    if (matching.many() == Cardinality.NONE ? matched.get(step) : result.has(step)) {
+                        throw LogQlQuery.refusal("multiple matches for labels " + LabelSets.text(key) + ": "
+                                + (matching.many() == Cardinality.NONE
+                                        ? "many-to-one matching must be explicit (group_left/group_right)"
+                                        : "grouping labels must ensure unique matches"));
+                    }
+                    matched.set(step);
+                    set(result, step, series.value(step), partner.value(step));
+                });
+            }
+        });
+        return List.copyOf(results.values());
+    }
+
+    private static LogQlSeries[] partnerAtEachStep(
+            LogQlMetricContext evaluation, Map<String, String> key, List<LogQlSeries> partners) {
+        LogQlSeries[] partnerAt = new LogQlSeries[evaluation.steps.count()];
+        for (LogQlSeries partner : partners) {
+            evaluation.forEachValue(partner, step -> {
+                if (partnerAt[step] != null) {
+                    throw LogQlQuery.refusal("found duplicate series for " + LabelSets.text(key)
+                            + "; many-to-many matching not allowed: matching labels must be unique on one side");
+                }
+                partnerAt[step] = partner;
+            });
+        }
+        return partnerAt;
+    }
+
+    private void set(LogQlSeries result, int step, double own, double partner) {
+        boolean isSwapped = matching.many() == Cardinality.RIGHT;
+        double value = isSwapped ? operator.apply(partner, own) : operator.apply(own, partner);
+        if (!isFilter()) {
+            result.set(step, value);
+        } else if (value == 1) {
+            result.set(step, isSwapped ? partner : own);
+        }
+    }
+
+    private SortedMap<String, String> labels(LogQlSeries series, LogQlSeries partner) {
+        if (matching.many() == Cardinality.NONE) {
+            return matching.on().of(series.labels());
+        }
+        SortedMap<String, String> labels = new LabelGrouping(true, matching.included()).of(series.labels());
+        labels.putAll(new LabelGrouping(false, matching.included()).of(partner.labels()));
+        return labels;
+    }
+
+    private boolean isFilter() {
+        return operator.isComparison() && !isBool;
+    }
+}

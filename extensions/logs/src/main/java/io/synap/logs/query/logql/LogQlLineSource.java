@@ -1,0 +1,63 @@
+package io.synap.logs.query.logql;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** The stored lines that a query runs on. An implementation owns the query's time limit, and checks it between lines. */
+public interface LogQlLineSource {
+    /** The order of lines by their time. */
+    enum Order {
+        OLDEST_FIRST,
+        NEWEST_FIRST,
+        ANY
+    }
+
+    /** The outcome of a count. */
+    enum CountResult {
+        ALL,
+        /** The time limit has ended it. */
+        SOME,
+        /** Nothing was counted: the lines must be read. */
+        DECLINED
+    }
+
+    /**
+     * The lines of some streams in a range of time.
+     *
+     * @param fromNanos inclusive; can be negative
+     * @param toNanos exclusive
+     * @param substrings a hint: the query drops every line that lacks one of them, in this case of letters
+     */
+    record Scan(LogStreamSelector streams, long fromNanos, long toNanos, List<String> substrings) {}
+
+    /** Takes counts in any order. Counts for the same time and labels add up. */
+    interface Counter {
+        /**
+         * @param nanos any time within the step
+         * @param bytes of the texts in UTF-8
+         */
+        void add(long nanos, Map<String, String> stream, Map<String, String> metadata, long lines, long bytes);
+    }
+
+    /**
+     * Gives lines to the reader until it answers false. An exception of the reader ends the reading and reaches the caller.
+     *
+     * @return false if the time limit has ended the reading
+     */
+    boolean read(Scan scan, Order order, Predicate<LabeledLogLine> reader);
+
+    /**
+     * Counts lines without reading them, in steps that start at {@code scan.fromNanos()}. The scan has no substrings.
+     *
+     * @param labels the only names that the query looks at; metadata with other names can be left out
+     * @param needsBytes false if the counter ignores the bytes
+     */
+    default CountResult count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
+        return CountResult.DECLINED;
+    }
+
+    /** Is told of the heap that the query takes until its end. It can refuse with an exception, which reaches the caller. */
+    default void reserve(long bytes) {}
+}

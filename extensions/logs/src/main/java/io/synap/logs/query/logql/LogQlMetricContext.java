@@ -1,0 +1,61 @@
+package io.synap.logs.query.logql;
+
+import java.util.SortedMap;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+
+/** One evaluation of a metric query, with its resource usage. Memory is never released, so it limits the work too. */
+final class LogQlMetricContext {
+    /** Visits of a sample by functions that look at every sample in every window. */
+    static final long VISITS_MAX = 50_000_000;
+
+    final LogQlLineSource lines;
+    final QueryTimeSteps steps;
+    private long bytes;
+    private long visits;
+    private boolean isPartial;
+
+    LogQlMetricContext(LogQlLineSource lines, QueryTimeSteps steps) {
+        this.lines = lines;
+        this.steps = steps;
+    }
+
+    LogQlSeries series(SortedMap<String, String> labels) {
+        reserve(LabelSets.bytes(labels) + 8L * steps.count() + 96);
+        return new LogQlSeries(labels, steps.count());
+    }
+
+    void reserve(long moreBytes) {
+        bytes += moreBytes;
+        if (bytes > LogQlQuery.MEMORY_BYTES_MAX) {
+            throw LogQlQuery.refusal("the query has too many series or samples: it needs more than "
+                    + (LogQlQuery.MEMORY_BYTES_MAX >> 20)
+                    + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
+        }
+        lines.reserve(moreBytes);
+    }
+
+    void visit(int samples) {
+        visits += samples;
+        if (visits > VISITS_MAX) {
+            throw LogQlQuery.refusal("the windows of the query hold more than " + VISITS_MAX
+                    + " samples together; use a larger step or a shorter range");
+        }
+    }
+
+    void forEachStep(IntConsumer action) {
+        IntStream.range(0, steps.count()).forEach(action);
+    }
+
+    void forEachValue(LogQlSeries series, IntConsumer action) {
+        IntStream.range(0, steps.count()).filter(series::has).forEach(action);
+    }
+
+    void markPartial() {
+        isPartial = true;
+    }
+
+    boolean isPartial() {
+        return isPartial;
+    }
+}

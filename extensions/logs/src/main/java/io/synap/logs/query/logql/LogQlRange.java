@@ -1,0 +1,29 @@
+package io.synap.logs.query.logql;
+
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The argument of a {@link LogQlRangeFunction}. The window of a time t is (t - offset - range, t - offset]. */
+record LogQlRange(LogQlPipeline pipeline, @Nullable Unwrap unwrap, long rangeNanos, long offsetNanos) {
+    /** Takes the sample from a label. The filters follow it, and so can drop the lines whose label it cannot read. */
+    record Unwrap(String label, ToDoubleFunction<String> reader, List<LogQlStage> filters) {
+        /** Empty if the line is dropped. */
+        OptionalDouble sample(LogQlPipelineLine entry) {
+            String text = entry.get(label);
+            if (text.isEmpty()) {
+                return OptionalDouble.empty();
+            }
+            double value = 0;
+            try {
+                value = reader.applyAsDouble(text);
+            } catch (IllegalArgumentException invalid) {
+                entry.fail("SampleExtractionErr", invalid.getMessage());
+            }
+            return filters.stream().allMatch(filter -> filter.passes().test(entry))
+                    ? OptionalDouble.of(value)
+                    : OptionalDouble.empty();
+        }
+    }
+}

@@ -1,0 +1,299 @@
+package io.synap.logs.query.loki;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.query.index.LogIndexLag;
+import io.synap.logs.query.index.LogIndexSearch;
+import io.synap.logs.query.index.LogSearchCriteria;
+import io.synap.logs.query.index.LogSearchIndex;
+import io.synap.logs.query.logql.LabelSets;
+import io.synap.logs.query.logql.LabeledLogLine;
+import io.synap.logs.query.logql.LogQlLineSource;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LokiStreamLabels;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records of a project as the lines of one LogQL query, such as {@code LogQlQuery.parse(text).metrics(lines,
+ * QueryTimeSteps.at(now))}. Its methods throw PROJECT_NOT_FOUND. Confined to one thread, which may wait.
+ */
+public final class IndexedLogQlSource implements LogQlLineSource {
+    /** Grafana groups its histogram by these. */
+    private static final Set<String> LEVEL_LABELS = Set.of("level", LokiStreamLabels.LEVEL);
+
+    /** With one of these attributes, the metadata of a record has other levels than the index knows. */
+    private static final List<String> LEVEL_ATTRIBUTES =
+            List.of("level", LokiStreamLabels.SENT_LEVEL, LokiStreamLabels.LEVEL, "detected.level");
+
+    private static final int STREAMS_MAX = 10_000;
+    private static final long STREAMS_BYTES_MAX = 32 << 20;
+
+    /** The lines with the same labels. */
+    static final class LogStream {
+        final SortedMap<String, String> labels;
+        long lines;
+        long bytes;
+
+        private LogStream(SortedMap<String, String> labels) {
+            this.labels = labels;
+        }
+    }
+
+    private final LogProjectStore store;
+    private final LogSearchIndex index;
+    private final String project;
+    private final long startNanos = System.nanoTime();
+    private final Duration time;
+    private final LongConsumer heap;
+    /** Null before the first search. */
+    private @Nullable LogIndexLag lag;
+
+    private long waitedNanos;
+    private boolean isPartial;
+    private long processedLines;
+    private long processedBytes;
+
+    /** @param time for all its calls together, from here on; the wait for the index does not count */
+    public IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration time) {
+        this(store, index, project, time, _ -> {});
+    }
+
+    /** @param heap see {@link #reserve} */
+    IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration time, LongConsumer heap) {
+        this.heap = heap;
+        this.store = store;
+        this.index = index;
+        this.project = project;
+        this.time = time;
+    }
+
+    static LabeledLogLine line(Found record) {
+        SortedMap<String, String> labels = record.labels();
+        return new LabeledLogLine(
+                record.timeNanos(),
+                record.entry().body(),
+                labels,
+                record.stored().sent().metadataOf(record.entry(), labels));
+    }
+
+    @Override
+    public boolean read(Scan scan, Order order, Predicate<LabeledLogLine> reader) {
+        return records(scan, order != Order.OLDEST_FIRST, record -> reader.test(line(record)));
+    }
+
+    @Override
+    public void reserve(long bytes) {
+        heap.accept(bytes);
+    }
+
+    /** Returns false if records are missing. */
+    boolean records(Scan scan, boolean newestFirst, Predicate<Found> reader) {
+        return search(
+                selected(scan),
+                search -> search.read(newestFirst, null, (record, _) -> {
+                    processedLines++;
+                    processedBytes += record.entry().body().getBytes(UTF_8).length;
+                    return reader.test(record);
+                }));
+    }
+
+    /** The streams that have lines in a range, in no order. It reads no line. */
+    List<LogStream> streams(Predicate<Map<String, String>> selector, long fromNanos, long toNanos) {
+        Map<SortedMap<String, String>, LogStream> all = new HashMap<>();
+        long[] heldBytes = {0};
+        search(
+                LogSearchCriteria.ofStreams(project, fromNanos, toNanos, selector::test, List.of()),
+                search -> search.countByStream(labels -> {
+                    if (!all.containsKey(labels) && (all.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
+                        isPartial = true;
+                        return (_, _) -> {};
+                    }
+                    LogStream stream = all.computeIfAbsent(labels, _ -> {
+                        reserve(LabelSets.bytes(labels));
+                        heldBytes[0] += LabelSets.bytes(labels);
+                        return new LogStream(labels);
+                    });
+                    return (_, bytes) -> {
+                        stream.lines++;
+                        stream.bytes += bytes;
+                    };
+                }));
+        return List.copyOf(all.values());
+    }
+
+    /** Gives the time and the size of each line to the counter of its stream, which can be asked for several times. */
+    void sizes(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
+        search(selected(scan), search -> search.countByStream(counters));
+    }
+
+    @Override
+    public CountResult count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
+        // Any label that a stream lacks can be in the metadata of its lines.
+        Set<String> lacking = new HashSet<>();
+        if (!labels.isEmpty()) {
+            sizes(scan, stream -> {
+                labels.stream().filter(name -> !stream.containsKey(name)).forEach(lacking::add);
+                return (_, _) -> {};
+            });
+        }
+        if (!LEVEL_LABELS.containsAll(lacking) || (!lacking.isEmpty() && hasOwnLevels(scan))) {
+            return CountResult.DECLINED;
+        }
+        Sums sums = new Sums(scan, stepNanos, counter);
+        if (lacking.contains(LokiStreamLabels.LEVEL)) {
+            countByLevel(scan, sums);
+        } else {
+            sizes(scan, stream -> sums.of(stream, Map.of()));
+        }
+        sums.flush();
+        return isPartial ? CountResult.SOME : CountResult.ALL;
+    }
+
+    private boolean hasOwnLevels(Scan scan) {
+        return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
+            long[] found = {0};
+            ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
+            return !search(LogSearchCriteria.of(store, project, filters), search -> found[0] = search.count())
+                    || found[0] > 0;
+        });
+    }
+
+    private void countByLevel(Scan scan, Sums sums) {
+        for (LogEntryLevel level : LogEntryLevel.values()) {
+            Map<String, String> metadata = Map.of(LokiStreamLabels.LEVEL, level.text());
+            search(
+                    LogSearchCriteria.of(store, project, filters(scan).put("level", level.text())),
+                    search -> search.countByStream(stream -> scan.streams().test(stream)
+                            ? sums.of(stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
+                            : (_, _) -> {}));
+        }
+    }
+
+    /** The milliseconds that contain the range. */
+    private static ObjectNode filters(Scan scan) {
+        return SnakeCaseJson.object()
+                .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND))
+                .put("to", Math.ceilDiv(scan.toNanos(), LokiParameters.MILLISECOND));
+    }
+
+    /** Sums the lines that follow each other in one stream and one step, so that a query's stages run once for them. */
+    private final class Sums {
+        private final Scan scan;
+        private final long stepNanos;
+        private final Counter counter;
+        private Map<String, String> stream = Map.of();
+        private Map<String, String> metadata = Map.of();
+        private long step;
+        private long lines;
+        private long bytes;
+
+        Sums(Scan scan, long stepNanos, Counter counter) {
+            this.scan = scan;
+            this.stepNanos = stepNanos;
+            this.counter = counter;
+        }
+
+        LogIndexSearch.Counter of(Map<String, String> labels, Map<String, String> levels) {
+            return (nanos, size) -> {
+                if (nanos < scan.fromNanos() || nanos >= scan.toNanos()) {
+                    return;
+                }
+                long own = (nanos - scan.fromNanos()) / stepNanos;
+                if (own != step || !labels.equals(stream) || !levels.equals(metadata)) {
+                    flush();
+                }
+                step = own;
+                stream = labels;
+                metadata = levels;
+                lines++;
+                bytes += size;
+            };
+        }
+
+        void flush() {
+            if (lines > 0) {
+                counter.add(scan.fromNanos() + step * stepNanos, stream, metadata, lines, bytes);
+            }
+            processedLines += lines;
+            processedBytes += bytes;
+            lines = 0;
+            bytes = 0;
+        }
+    }
+
+    private LogSearchCriteria selected(Scan scan) {
+        return LogSearchCriteria.ofStreams(
+                project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
+    }
+
+    private Duration left() {
+        return time.minusNanos(System.nanoTime() - startNanos - waitedNanos);
+    }
+
+    /** Returns whether the result is whole. Only the first search waits for the index, which is always behind while lines arrive. */
+    private boolean search(LogSearchCriteria criteria, Consumer<LogIndexSearch> use) {
+        long beforeNanos = System.nanoTime();
+        try (LogIndexSearch search =
+                lag == null ? index.search(criteria, left()) : index.searchAtOnce(criteria, left())) {
+            waitedNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
+            use.accept(search);
+            // The lines that arrive during the query are not missing in it.
+            if (lag == null || search.isPartial()) {
+                lag = search.lag();
+            }
+            isPartial |= search.isPartial();
+            return !search.isPartial();
+        }
+    }
+
+    /** Tells that a limit of the caller has left something out. */
+    void markPartial() {
+        isPartial = true;
+    }
+
+    /** Sentences about what the results so far lack; none if they are whole. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        if (isPartial) {
+            warnings.add(
+                    left().isNegative()
+                            ? "The result is partial: the query has reached its time limit. Choose a shorter range or"
+                                    + " fewer streams."
+                            : "The result is partial: it has reached a limit of size, or the index is not complete.");
+        }
+        if (lag != null && lag.batches() > 0) {
+            String reason = lag.status().reason();
+            warnings.add("The index lacks the lines that were stored in the last " + Math.ceilDiv(lag.millis(), 1000)
+                    + " s" + (reason.isEmpty() ? "." : ": " + reason + "."));
+        }
+        return warnings;
+    }
+
+    /** The summary of Loki's statistics. Times are seconds. */
+    Map<String, Number> summary(long returned) {
+        double seconds = Math.max(1, System.nanoTime() - startNanos) / 1e9;
+        return Map.of(
+                "bytesProcessedPerSecond", (long) (processedBytes / seconds),
+                "linesProcessedPerSecond", (long) (processedLines / seconds),
+                "totalBytesProcessed", processedBytes,
+                "totalLinesProcessed", processedLines,
+                "totalEntriesReturned", returned,
+                "execTime", seconds);
+    }
+}

@@ -1,0 +1,55 @@
+package io.synap.logs.query.loki;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LokiDescriptors;
+import io.synap.logs.query.logql.LabeledLogLine;
+import io.synap.logs.query.logql.LogQlPipeline;
+import io.synap.logs.query.logql.LogQlQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.query.tail.LiveTailSubscription;
+import java.time.Instant;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A request for Loki's tail. Immutable. */
+public final class LokiTailRequest {
+    /** Below the root, and below a project. */
+    public static final String PATH = LokiDescriptors.ROOT + "/tail";
+
+    /** Gives each line as a stream with one entry. */
+    private record Entries(LogQlPipeline pipeline, boolean categorizes, int pastRecordsMax, long pastFromNanos)
+            implements LiveTailSubscription.RecordFormat {
+        @Override
+        public byte @Nullable [] json(Found record) {
+            LabeledLogLine line =
+                    pipeline.selector().test(record.labels()) ? pipeline.apply(IndexedLogQlSource.line(record)) : null;
+            return line == null
+                    ? null
+                    : SnakeCaseJson.write(LokiResultWriter.Stream.of(
+                            categorizes ? new TreeMap<>(line.stream()) : line.labels(), List.of(line), categorizes));
+        }
+    }
+
+    private final LokiParameters parameters;
+
+    /** @param flags the header {@link LokiApi#FLAGS} */
+    public LokiTailRequest(ObjectNode arguments, String flags, Instant now) {
+        parameters = new LokiParameters(arguments, "", flags, now);
+    }
+
+    /** Whether its messages have the flag {@link LokiApi#CATEGORIZE}. */
+    public boolean categorizes() {
+        return parameters.categorizes();
+    }
+
+    /** Reads the query, which can take too long for an event loop. Refuses a wrong request with INVALID_ARGUMENT. */
+    public LiveTailSubscription.RecordFormat form() {
+        return new Entries(
+                LogQlQuery.parse(parameters.required("query")).pipeline(),
+                categorizes(),
+                parameters.limit(),
+                parameters.tailStart());
+    }
+}

@@ -1,0 +1,109 @@
+package io.synap.logs.query.records;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.logs.mining.pattern.PatternLookup;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.SynapException;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.function.Consumer;
+
+/**
+ * Scans all records of a project that match some filters, for a calculation. Confined to one thread, which may wait.
+ */
+public final class FilteredLogScan {
+    /** Is told how far a reading has come, and can end it. */
+    public interface Progress {
+        /** @param share from 0 to 1 */
+        boolean goesOn(double share);
+
+        /** Ends a reading after this time, counted from this call. */
+        static Progress within(Duration time) {
+            long deadline = System.nanoTime() + time.toNanos();
+            return share -> System.nanoTime() - deadline < 0;
+        }
+    }
+
+    private static final int PAGE_EVENTS = 16;
+    private static final long BEHIND_MILLIS_MAX = 5000;
+
+    private final LogProjectRooms rooms;
+    private final LogRecordQuery query;
+    private final PatternLookup patterns;
+
+    /**
+     * @param arguments the filters on records; other arguments are ignored
+     * @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT
+     */
+    public FilteredLogScan(LogProjectStore store, String project, ObjectNode arguments) {
+        rooms = store.rooms(project);
+        query = new LogRecordQuery(store, project, arguments);
+        patterns = new StoredPatternReader(rooms).known();
+    }
+
+    /** Whether lines that arrived a while ago are no records yet. */
+    public static boolean isBehind(LogProjectStore store, String project) {
+        return store.rooms(project).input().first(From.first()).stream()
+                .anyMatch(oldest -> store.nowMillis() - LogProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
+    }
+
+    public PatternLookup patterns() {
+        return patterns;
+    }
+
+    /**
+     * Reads the records in the order of their receipt, which need not be that of their times. Each has the present id of its
+     * pattern. Records that arrive meanwhile are left out.
+     *
+     * @return false if {@code progress} has ended the reading
+     */
+    public boolean forEach(Consumer<Found> reader, Progress progress) {
+        RoomInfo room = rooms.records().info();
+        // Not by offsets, which jump after a crash.
+        double read = 0;
+        Iterator<RoomEvent<byte[]>> events = rooms.records()
+                .events(From.first())
+                .takeWhile(event -> event.offset() < room.nextOffset())
+                .iterator();
+        while (events.hasNext()) {
+            RoomEvent<byte[]> event = events.next();
+            if (!progress.goesOn(read++ / Math.max(1, room.length()))) {
+                return false;
+            }
+            read(event, reader);
+        }
+        return true;
+    }
+
+    /** The same from the last event to the first, so that a reading that is ended has the latest records. */
+    public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
+        RoomInfo room = rooms.records().info();
+        double read = 0;
+        for (long next = room.nextOffset() - 1; next >= room.firstOffset(); ) {
+            ReadOptions backwards = new ReadOptions(From.offset(next), PAGE_EVENTS, Duration.ZERO, true);
+            EventPage<byte[]> page = rooms.records().read(backwards);
+            for (RoomEvent<byte[]> event : page.events()) {
+                if (!progress.goesOn(read++ / Math.max(1, room.length()))) {
+                    return false;
+                }
+                read(event, reader);
+            }
+            next = page.more() && !page.events().isEmpty()
+                    ? page.events().getLast().offset() - 1
+                    : -1;
+        }
+        return true;
+    }
+
+    private void read(RoomEvent<byte[]> event, Consumer<Found> reader) {
+        query.matching(event).forEach(each -> reader.accept(each.withPattern(patterns.idOf(each.patternId()))));
+    }
+}

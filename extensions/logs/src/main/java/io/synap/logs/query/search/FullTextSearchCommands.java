@@ -1,0 +1,148 @@
+package io.synap.logs.query.search;
+
+import static io.synap.logs.descriptor.LogSearchDescriptors.BY;
+import static io.synap.logs.descriptor.LogSearchDescriptors.FIELD;
+import static io.synap.logs.descriptor.LogSearchDescriptors.GROUPS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.SEARCH_LIMIT;
+import static io.synap.logs.descriptor.LogSearchDescriptors.STEP_MS;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.command.ExtensionHandler;
+import io.synap.extension.command.ExtensionReply;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.query.index.LogIndexSearch;
+import io.synap.logs.query.index.LogIndexStatus;
+import io.synap.logs.query.index.LogSearchCriteria;
+import io.synap.logs.query.index.LogSearchIndex;
+import io.synap.logs.query.semantic.SemanticPatternSearch;
+import io.synap.logs.store.LogProjectStore;
+import java.util.List;
+
+/** Searches the records of a project, and counts them by time and by value. Thread-safe. */
+public final class FullTextSearchCommands {
+    /** Each has a count for each step. */
+    private static final int HISTOGRAM_VALUES_MAX = 1000;
+
+    private static final int VALUES_MAX = 50_000;
+
+    private record ValueCount(String value, long count) {}
+
+    private final LogProjectStore store;
+    private final LogSearchIndex index;
+    private final SemanticPatternSearch meaning;
+
+    public FullTextSearchCommands(LogProjectStore store, LogSearchIndex index, SemanticPatternSearch meaning) {
+        this.store = store;
+        this.index = index;
+        this.meaning = meaning;
+    }
+
+    public void register(ExtensionHandler.Registry handlers) {
+        handlers.add(LogSearchDescriptors.SEARCH_COMMAND, this::search);
+        handlers.add(LogSearchDescriptors.HISTOGRAM, this::histogram);
+        handlers.add(LogSearchDescriptors.TOP_VALUES, this::values);
+        handlers.add(LogSearchDescriptors.INDEX_STATUS, this::status);
+    }
+
+    private LogSearchQuery question(ExtensionRequest request) {
+        return LogSearchQuery.of(store, request, (text, most) -> meaning.find(request.project(), text, most));
+    }
+
+    private LogIndexSearch start(LogSearchCriteria criteria) {
+        return index.search(criteria, store.settings().index().searchTimeMax());
+    }
+
+    ExtensionReply search(ExtensionRequest request) {
+        SearchResultPage page = new SearchResultPage(request);
+        LogSearchQuery question = question(request);
+        try (LogIndexSearch search = start(question.criteria())) {
+            return page.answer(question, search);
+        }
+    }
+
+    private ExtensionReply histogram(ExtensionRequest request) {
+        String by = request.text(BY, "level");
+        int shown = (int) request.integer(GROUPS, 10);
+        long width = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
+        LogSearchQuery question = question(request);
+        try (LogIndexSearch search = start(question.criteria())) {
+            LogIndexSearch.Span span = search.span();
+            HistogramTimeSteps steps = HistogramTimeSteps.over(span.firstNanos(), span.lastNanos(), width);
+            List<FieldValueCounts.Group> all =
+                    new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
+            List<FieldValueCounts.Group> largest = largest(all, shown);
+            ObjectNode json = SnakeCaseJson.object()
+                    .put("by", by)
+                    .put("step_ms", steps.widthMillis())
+                    .put("total", total(all));
+            json.set("groups", counts(largest));
+            ArrayNode buckets = json.putArray("buckets");
+            for (int i = 0; i < steps.count(); i++) {
+                int step = i;
+                ObjectNode counts = buckets.addObject()
+                        .put("start_ms", steps.startMillis() + step * steps.widthMillis())
+                        .put(
+                                "count",
+                                all.stream()
+                                        .mapToLong(group -> group.counts[step])
+                                        .sum())
+                        .putObject("counts");
+                largest.stream()
+                        .filter(group -> group.counts[step] > 0)
+                        .forEach(group -> counts.put(group.value, group.counts[step]));
+            }
+            return ExtensionReply.of(question.describe(search, json));
+        }
+    }
+
+    private ExtensionReply values(ExtensionRequest request) {
+        String field = request.text(FIELD);
+        int shown = (int) request.integer(SEARCH_LIMIT, 10);
+        LogSearchQuery question = question(request);
+        try (LogIndexSearch search = start(question.criteria())) {
+            List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
+                    .count(search, store.rooms(request.project()));
+            List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
+            ObjectNode json = SnakeCaseJson.object()
+                    .put("field", field)
+                    .put("total", total(all))
+                    .put("missing", total(all) - total(named))
+                    .put("distinct", named.size());
+            json.set("values", counts(largest(named, shown)));
+            return ExtensionReply.of(question.describe(search, json));
+        }
+    }
+
+    private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> all, int most) {
+        return all.stream().filter(group -> !group.value.isEmpty()).limit(most).toList();
+    }
+
+    private static long total(List<FieldValueCounts.Group> groups) {
+        return groups.stream().mapToLong(group -> group.count).sum();
+    }
+
+    private static JsonNode counts(List<FieldValueCounts.Group> groups) {
+        return SnakeCaseJson.MAPPER.valueToTree(groups.stream()
+                .map(group -> new ValueCount(group.value, group.count))
+                .toList());
+    }
+
+    private ExtensionReply status(ExtensionRequest request) {
+        try (LogIndexSearch search = start(LogSearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
+            long records = search.count();
+            LogIndexStatus status = search.lag().status();
+            ObjectNode json = search.lag()
+                    .json()
+                    .put("records", records)
+                    .put("node_bytes", store.counters().indexBytes.get());
+            if (status.rebuiltMillis() != 0) {
+                json.put("rebuilt_ms", status.rebuiltMillis()).put("rebuilt_reason", status.rebuiltReason());
+            }
+            return ExtensionReply.of(json);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package io.synap.logs.query.tail;
+
+import io.synap.client.room.RoomItem;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that wait to be decoded for a tail: one large batch, or many small ones. It closes itself if it gets a large one
+ * while all buffers together are full; its tail then reads that batch again later. Thread-safe.
+ */
+final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
+    private static final int BYTES_MAX = 32 << 10;
+
+    /** About the heap of an item without its data. */
+    private static final int ITEM_BYTES = 1 << 10;
+
+    /** Of all buffers. */
+    static final int ALL_BYTES_MAX = 8 << 20;
+
+    private final AtomicLong allBytes;
+    private final Runnable filled;
+    private final Consumer<Throwable> ended;
+    private final ArrayDeque<RoomItem<byte[]>> items = new ArrayDeque<>();
+    private Flow.@Nullable Subscription subscription;
+    private long bytes;
+    private boolean requested;
+    private boolean closed;
+
+    /** @param filled is called when it stops being empty; neither callback may wait */
+    LiveTailBuffer(AtomicLong allBytes, Runnable filled, Consumer<Throwable> ended) {
+        this.allBytes = allBytes;
+        this.filled = filled;
+        this.ended = ended;
+    }
+
+    synchronized List<RoomItem<byte[]>> items() {
+        return List.copyOf(items);
+    }
+
+    synchronized boolean isClosed() {
+        return closed;
+    }
+
+    synchronized boolean isFull() {
+        return bytes >= BYTES_MAX;
+    }
+
+    synchronized void removeFirst() {
+        if (!closed) {
+            count(-bytes(items.remove()));
+            request();
+        }
+    }
+
+    private synchronized void count(long change) {
+        bytes += change;
+        allBytes.addAndGet(change);
+    }
+
+    private static int bytes(RoomItem<byte[]> item) {
+        return ITEM_BYTES
+                + (item instanceof RoomItem.Event<byte[]> next
+                        ? next.event().data().map(data -> data.length).orElse(0)
+                        : 0);
+    }
+
+    private synchronized void request() {
+        if (subscription != null && !requested && !isFull()) {
+            requested = true;
+            subscription.request(1);
+        }
+    }
+
+    void close() {
+        Flow.Subscription open;
+        synchronized (this) {
+            closed = true;
+            items.clear();
+            count(-bytes);
+            open = subscription;
+        }
+        if (open != null) {
+            open.cancel();
+        }
+    }
+
+    @Override
+    public void onSubscribe(Flow.Subscription opened) {
+        synchronized (this) {
+            subscription = opened;
+            if (!closed) {
+                request();
+                return;
+            }
+        }
+        opened.cancel();
+    }
+
+    @Override
+    public void onNext(RoomItem<byte[]> item) {
+        if (bytes(item) > BYTES_MAX && allBytes.get() >= ALL_BYTES_MAX) {
+            close();
+        } else {
+            add(item);
+        }
+    }
+
+    private synchronized void add(RoomItem<byte[]> item) {
+        if (closed) {
+            return;
+        }
+        requested = false;
+        items.add(item);
+        count(bytes(item));
+        if (items.size() == 1) {
+            filled.run();
+        }
+        request();
+    }
+
+    @Override
+    public void onError(Throwable reason) {
+        ended.accept(reason);
+    }
+
+    @Override
+    public void onComplete() {
+        ended.accept(new SynapException(ErrorCode.SHUTTING_DOWN));
+    }
+}

@@ -1,0 +1,36 @@
+package io.synap.logs.query.tail;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The position of the next record of a tail. Immutable.
+ *
+ * @param epoch of the room with the records
+ * @param offset of an event in that room
+ * @param index of the record in that event
+ */
+public record LiveTailCursor(long epoch, long offset, int index) {
+    private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,17})-(\\d{1,18})-(\\d{1,9})");
+
+    /** @throws SynapException INVALID_CURSOR */
+    public static LiveTailCursor parse(String text) {
+        Matcher parts = FORM.matcher(text);
+        if (!parts.matches()) {
+            throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is not that of an event of a live tail");
+        }
+        return new LiveTailCursor(
+                Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)), Integer.parseInt(parts.group(3)));
+    }
+
+    public String text() {
+        return epoch + "-" + offset + "-" + index;
+    }
+
+    /** The cursor of the room after which the event of this record follows. */
+    public String ofRoom() {
+        return epoch + "-" + (offset - 1);
+    }
+}

@@ -1,8 +1,0 @@
-package io.synap.logs.store;
-
-/**
- * A project's analysis retention limits. Immutable.
- *
- * @param bytesMax of their states and compressed results
- */
-public record AnalysisSettings(long countMax, long bytesMax) {}

@@ -1,0 +1,168 @@
+package io.synap.logs.store;
+
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Which attributes of an entry its sender gave as labels of the stream, and which as structured metadata, in Loki's sense.
+ * Immutable.
+ *
+ * @param labels with their names as LogQL has them; empty if the protocol has no labels
+ * @param metadata by the names of the attributes. A value is empty if the entry has the same
+ */
+public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, String> metadata) {
+    /** Of a line whose protocol has no labels. */
+    public static final LokiStreamLabels NONE = new LokiStreamLabels(Collections.emptySortedMap(), Map.of());
+
+    /** Every stream has this label. */
+    public static final String SERVICE = "service_name";
+
+    /** Every line has this metadata. */
+    public static final String LEVEL = "detected_level";
+
+    /** The attribute that keeps the metadata {@code level} of Loki's push; the parser takes that for the level of the entry. */
+    public static final String SENT_LEVEL = "loki.level";
+
+    /** The labels from which Loki takes the name of the service; the first one that a stream has counts. */
+    private static final List<String> SERVICES = List.of(
+            "service",
+            "app",
+            "application",
+            "app_name",
+            "name",
+            "app_kubernetes_io_name",
+            "container",
+            "container_name",
+            "k8s_container_name",
+            "component",
+            "workload",
+            "job",
+            "k8s_job_name");
+
+    /** Without labels of the sender, these attributes name the service, the host and the file. */
+    private static final List<String> SERVICE_ATTRIBUTES = List.of("service.name", "service", "app", "container_name");
+
+    private static final List<String> HOST_ATTRIBUTES = List.of("host.name", "hostname", "host");
+    private static final List<String> FILE_ATTRIBUTES = List.of("log.file.name");
+
+    /**
+     * A {@link RawLogLine#stream} that also tells which attributes are labels: their names follow the id, each after a line feed.
+     * A name has a tab and a value after it if the attribute of that name has another value.
+     */
+    public static String stream(String id, Map<String, String> labels, Map<String, String> attributes) {
+        StringBuilder stream = new StringBuilder(id).append('\n');
+        new TreeMap<>(labels).forEach((name, value) -> {
+            stream.append(name);
+            stream.append(value.equals(attributes.get(name)) ? "" : "\t" + value)
+                    .append('\n');
+        });
+        return stream.toString();
+    }
+
+    /** The labels of the line with which an entry starts. */
+    public static LokiStreamLabels of(RawLogLine line, ParsedLogEntry entry) {
+        if (line.stream().indexOf('\n') < 0) {
+            return NONE;
+        }
+        Map<String, String> metadata = new HashMap<>(line.attributes());
+        SortedMap<String, String> labels = new TreeMap<>();
+        String[] parts = line.stream().split("\n", -1);
+        // The last part is empty, unless the ingester has cut it.
+        for (int i = 1; i < parts.length - 1; i++) {
+            int tab = parts[i].indexOf('\t');
+            String value = tab < 0 ? metadata.remove(parts[i]) : parts[i].substring(tab + 1);
+            if (value != null) {
+                labels.putIfAbsent(name(tab < 0 ? parts[i] : parts[i].substring(0, tab)), value);
+            }
+        }
+        metadata.remove("level");
+        String level = metadata.remove(SENT_LEVEL);
+        if (level != null) {
+            metadata.put("level", level);
+        }
+        String service = first(SERVICES, labels);
+        labels.putIfAbsent(SERVICE, service.isEmpty() ? "unknown_service" : service);
+        metadata.replaceAll((name, value) -> value.equals(valueOf(entry, name)) ? "" : value);
+        return new LokiStreamLabels(Collections.unmodifiableSortedMap(labels), metadata);
+    }
+
+    /** A name as LogQL can have it: of ASCII letters, digits and underscores, and with no digit at the start. */
+    public static String name(String text) {
+        char[] name = text.toCharArray();
+        for (int i = 0; i < name.length; i++) {
+            name[i] = name[i] < 0x80 && Character.isLetterOrDigit(name[i]) ? name[i] : '_';
+        }
+        return (name.length == 0 || Character.isDigit(name[0]) ? "key_" : "") + new String(name);
+    }
+
+    /** The labels of the sender, or else the source and what the entry says about its service, host and file. */
+    public SortedMap<String, String> labelsOf(ParsedLogEntry entry, String source) {
+        if (!labels.isEmpty()) {
+            return labels;
+        }
+        SortedMap<String, String> own = new TreeMap<>();
+        String service = first(SERVICE_ATTRIBUTES, entry.fields());
+        if (service.isEmpty() && entry.format().equals("syslog")) {
+            service = entry.logger();
+        }
+        own.put("source", source);
+        own.put(SERVICE, service.isEmpty() ? source : service);
+        own.put("host", first(HOST_ATTRIBUTES, entry.fields()));
+        own.put("filename", first(FILE_ATTRIBUTES, entry.fields()));
+        own.values().removeIf(String::isEmpty);
+        return Collections.unmodifiableSortedMap(own);
+    }
+
+    /** The metadata of the sender, or else all that is known of the entry and is no label. Both have {@link #LEVEL}. */
+    public SortedMap<String, String> metadataOf(ParsedLogEntry entry, Map<String, String> streamLabels) {
+        SortedMap<String, String> all = new TreeMap<>();
+        if (labels.isEmpty()) {
+            entry.fields().forEach((name, value) -> all.put(name(name), value));
+            for (String name : List.of("logger", "thread", "trace_id", "span_id")) {
+                all.put(name, valueOf(entry, name));
+            }
+            all.keySet().removeAll(streamLabels.keySet());
+            all.values().removeIf(String::isEmpty);
+        } else {
+            metadata.forEach((name, value) -> {
+                String key = name(name);
+                all.put(
+                        labels.containsKey(key) ? key + "_extracted" : key,
+                        value.isEmpty() ? valueOf(entry, name) : value);
+            });
+        }
+        if (!streamLabels.containsKey(LEVEL)) {
+            all.putIfAbsent(LEVEL, entry.level().text());
+        }
+        return all;
+    }
+
+    private static String valueOf(ParsedLogEntry entry, String name) {
+        return switch (name) {
+            case "level" ->
+                entry.level() == LogEntryLevel.UNKNOWN ? "" : entry.level().text();
+            case "logger" -> entry.logger();
+            case "thread" -> entry.thread();
+            case "trace_id" -> entry.traceId();
+            case "span_id" -> entry.spanId();
+            default -> entry.fields().getOrDefault(name, "");
+        };
+    }
+
+    private static String first(List<String> names, Map<String, String> values) {
+        for (String name : names) {
+            String value = values.getOrDefault(name, "");
+            if (!value.isEmpty()) {
+                return value;
+            }
+        }
+        return "";
+    }
+}

@@ -1,0 +1,242 @@
+package io.synap.logs.store;
+
+import io.synap.client.SynapClient;
+import io.synap.client.room.From;
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.CompactedTable;
+import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Small items such as projects, sources and files: a compacted room, and a copy of it on the heap. Only the primary server writes it. Its
+ * methods wait for the server. Thread-safe.
+ */
+public final class ProjectMetadataStore {
+    public static final String ROOM = ReservedNames.PREFIX + "catalogue";
+
+    /** Each takes some hundred bytes of heap. */
+    public static final int ITEMS_MAX = 100_000;
+
+    /**
+     * A kind of item. Its key in the room is {@code name/project/id}.
+     *
+     * @param type a record
+     */
+    public record Kind<T>(String name, Class<T> type) {
+        private String key(String project, String id) {
+            return name + "/" + project + "/" + id;
+        }
+    }
+
+    /** The id of a project in this metadata store is empty. */
+    public static final Kind<LogProjectDefinition> PROJECTS = new Kind<>("project", LogProjectDefinition.class);
+
+    private static final class Item {
+        final long offset;
+        /** The stored bytes, until it is read for the first time. */
+        Object value;
+
+        Item(long offset, Object value) {
+            this.offset = offset;
+            this.value = value;
+        }
+
+        <T> T as(Kind<T> kind) {
+            value = value instanceof byte[] stored ? SnakeCaseJson.read(stored, kind.type()) : value;
+            return kind.type().cast(value);
+        }
+    }
+
+    private final CompactedTable table;
+    private final NavigableMap<String, Item> items = new TreeMap<>();
+    private String lastStreamId = "";
+    private long epoch;
+    private long nextOffset;
+
+    public ProjectMetadataStore(SynapClient client) {
+        this(client, ROOM);
+    }
+
+    /** A further one, without projects, for items that change too often to share the lock of the first. */
+    public ProjectMetadataStore(SynapClient client, String roomName) {
+        this.table = new CompactedTable(client, roomName);
+    }
+
+    /** The ids of all projects, without a copy of the metadata store. */
+    public static List<String> projectIds(SynapClient client) {
+        return new CompactedTable(client, ROOM)
+                .scan()
+                .filter(event -> event.type().orElse("").equals(PROJECTS.name()))
+                .map(event -> event.key().orElseThrow().split("/", -1)[1])
+                .toList();
+    }
+
+    /** Runs several calls without other changes between them. */
+    public synchronized <T> T exclusively(Supplier<T> calls) {
+        return calls.get();
+    }
+
+    /** The same for calls without a result. */
+    public synchronized void runExclusively(Runnable calls) {
+        calls.run();
+    }
+
+    /**
+     * Creates rooms or items of a project unless its removal has started, which would leave them behind.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public synchronized void addToProject(String id, Runnable creation) {
+        var _ = project(id);
+        creation.run();
+    }
+
+    /** Whether a project exists and is not deleted. */
+    public boolean isPresent(String id) {
+        return find(PROJECTS, id, "")
+                .filter(project -> project.deletedMillis() == 0)
+                .isPresent();
+    }
+
+    /**
+     * An item of a project that is not deleted.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND, or the given error
+     */
+    public <T> T get(Kind<T> kind, String project, String id, ErrorCode missing) {
+        return find(kind, project(project).id(), id)
+                .orElseThrow(() -> new SynapException(missing, "the project has no " + kind.name() + " '" + id + "'"));
+    }
+
+    /**
+     * A project that is not deleted.
+     *
+     * @throws SynapException PROJECT_NOT_FOUND
+     */
+    public LogProjectDefinition project(String id) {
+        return find(PROJECTS, id, "")
+                .filter(project -> project.deletedMillis() == 0)
+                .orElseThrow(
+                        () -> new SynapException(ErrorCode.PROJECT_NOT_FOUND, "no project has the id '" + id + "'"));
+    }
+
+    /** The ids of the projects that are not deleted. */
+    public Stream<String> presentProjects() {
+        return list(PROJECTS).stream()
+                .filter(project -> project.deletedMillis() == 0)
+                .map(LogProjectDefinition::id);
+    }
+
+    public synchronized <T> Optional<T> find(Kind<T> kind, String project, String id) {
+        refresh();
+        return Optional.ofNullable(items.get(kind.key(project, id))).map(item -> item.as(kind));
+    }
+
+    /** The items of all projects, ordered by project and id. */
+    public <T> List<T> list(Kind<T> kind) {
+        return startingWith(kind, kind.name() + "/");
+    }
+
+    public <T> List<T> list(Kind<T> kind, String project) {
+        return startingWith(kind, kind.key(project, ""));
+    }
+
+    private synchronized <T> List<T> startingWith(Kind<T> kind, String prefix) {
+        refresh();
+        return items.subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
+                .map(item -> item.as(kind))
+                .toList();
+    }
+
+    /**
+     * Adds or replaces an item, and returns when it is on disk.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public synchronized <T> void put(Kind<T> kind, String project, String id, T value) {
+        refresh();
+        String key = kind.key(project, id);
+        if (items.size() >= ITEMS_MAX && !items.containsKey(key)) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED, "a server has at most " + ITEMS_MAX + " projects, sources and files");
+        }
+        if (epoch == 0) {
+            table.create();
+        }
+        remember(key, value, table.durable().put(kind.name(), key, value));
+    }
+
+    /**
+     * Changes an item, and returns it when it is on disk; empty if it does not exist. The room refuses the change if another leader
+     * has written since the item was read.
+     *
+     * @throws SynapException OVERLOADED after that refusal
+     */
+    public synchronized <T> Optional<T> replace(Kind<T> kind, String project, String id, UnaryOperator<T> change) {
+        Optional<T> after = find(kind, project, id).map(change);
+        after.ifPresent(value -> {
+            String key = kind.key(project, id);
+            NewEvent<byte[]> row = CompactedTable.row(key, value).type(kind.name());
+            remember(key, value, table.durable().putAfter(lastStreamId, List.of(row)));
+        });
+        return after;
+    }
+
+    private void remember(String key, Object value, long offset) {
+        items.put(key, new Item(offset, value));
+        nextOffset = offset + 1;
+    }
+
+    /** Removes an item if it exists. */
+    public synchronized void remove(Kind<?> kind, String project, String id) {
+        refresh();
+        removeKey(kind.key(project, id));
+    }
+
+    /** Removes all items of a project, the project itself last. */
+    public synchronized void removeAll(String project) {
+        refresh();
+        String own = PROJECTS.key(project, "");
+        List.copyOf(items.keySet()).stream()
+                .filter(key -> !key.equals(own) && key.startsWith(project + "/", key.indexOf('/') + 1))
+                .forEach(this::removeKey);
+        removeKey(own);
+    }
+
+    private void removeKey(String key) {
+        Item item = items.get(key);
+        if (item != null) {
+            table.durable().remove(item.offset);
+            items.remove(key);
+        }
+    }
+
+    /** Reads the room again if it differs from the copy: on a replica, or after a write with an unknown outcome. */
+    private void refresh() {
+        RoomInfo room = table.infoIfExists().orElse(null);
+        if (room == null) {
+            items.clear();
+            epoch = 0;
+            return;
+        }
+        lastStreamId = room.lastStreamId();
+        if (room.epoch() != epoch || room.nextOffset() != nextOffset || room.length() != items.size()) {
+            epoch = 0;
+            items.clear();
+            table.events(From.first())
+                    .forEach(event -> items.put(event.key().orElse(""), new Item(event.offset(), event.value())));
+            epoch = room.epoch();
+            nextOffset = room.nextOffset();
+        }
+    }
+}

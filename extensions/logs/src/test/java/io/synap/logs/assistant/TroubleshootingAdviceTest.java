@@ -1,0 +1,39 @@
+package io.synap.logs.assistant;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.synap.logs.analysis.classify.LogErrorCategory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class TroubleshootingAdviceTest {
+
+    @Test
+    void everyRuleWithACategoryAndEveryCategoryHasAdvice() throws IOException {
+        List<String> wanted = new ArrayList<>(LogErrorCategory.TEXTS);
+        try (InputStream rules = LogErrorCategory.class.getResourceAsStream("rules.yaml")) {
+            new YAMLMapper()
+                    .readTree(rules)
+                    .path("rules")
+                    .valueStream()
+                    .filter(rule -> rule.has("category"))
+                    .forEach(rule -> wanted.add(rule.path("id").asText()));
+        }
+
+        assertThat(TroubleshootingAdvice.ALL.stream()
+                        .filter(each -> each.when() == null)
+                        .flatMap(each -> each.rules().stream()))
+                .containsExactlyInAnyOrderElementsOf(wanted);
+    }
+
+    /** A comma in a list of YAML splits a sentence that has no quotes. */
+    @Test
+    void checksAreWholeSentences() {
+        assertThat(TroubleshootingAdvice.ALL.stream().flatMap(each -> each.checks().stream()))
+                .allMatch(check -> check.matches("[A-Z].*\\."));
+    }
+}

@@ -1,0 +1,232 @@
+package io.synap.protocol.command;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An HTTP method and path at which a command is served. Immutable. It inherits the summary, the arguments and the result of its
+ * command, unless it declares others. A variable such as {@code {queue}} is the argument with that name.
+ */
+public final class CommandRoute {
+    public static final String PREFIX = "/api/v1";
+
+    /** The kind of body that a request has. */
+    public enum Body {
+        NONE,
+        /** A JSON document. */
+        JSON,
+        /** Any bytes, or JSON if the content type says so. */
+        RAW,
+        /** Any bytes with any Content-Encoding, as a shipper of logs sends them. */
+        BYTES,
+        /** The same without a limit. The handler reads them while they arrive. */
+        STREAM;
+
+        /** Whether the server leaves the content to the handler. */
+        public boolean isOpaque() {
+            return this == BYTES || this == STREAM;
+        }
+    }
+
+    private final String method;
+    private String template;
+    private Body body;
+    private ApiDialect dialect = ApiDialect.REST;
+    private @Nullable String summary;
+    private @Nullable FieldSchema query;
+    private @Nullable FieldSchema request;
+    private @Nullable FieldSchema response;
+    private List<String> media = List.of("application/json");
+    private int status = 200;
+    private boolean hasAlias;
+    private boolean conditional;
+    private boolean changing;
+    private boolean isPublic;
+
+    private CommandRoute(String method, String template, Body body) {
+        this.method = method;
+        this.template = template;
+        this.body = body;
+    }
+
+    private CommandRoute with(Consumer<CommandRoute> change) {
+        CommandRoute copy = new CommandRoute(method, template, body);
+        copy.dialect = dialect;
+        copy.summary = summary;
+        copy.query = query;
+        copy.request = request;
+        copy.response = response;
+        copy.media = media;
+        copy.status = status;
+        copy.hasAlias = hasAlias;
+        copy.conditional = conditional;
+        copy.changing = changing;
+        copy.isPublic = isPublic;
+        change.accept(copy);
+        return copy;
+    }
+
+    public static CommandRoute get(String template) {
+        return new CommandRoute("GET", template, Body.NONE);
+    }
+
+    public static CommandRoute delete(String template) {
+        return new CommandRoute("DELETE", template, Body.NONE);
+    }
+
+    public static CommandRoute post(String template) {
+        return new CommandRoute("POST", template, Body.JSON);
+    }
+
+    public static CommandRoute put(String template) {
+        return new CommandRoute("PUT", template, Body.JSON);
+    }
+
+    public static CommandRoute patch(String template) {
+        return new CommandRoute("PATCH", template, Body.JSON);
+    }
+
+    public CommandRoute about(String sentence) {
+        return with(route -> route.summary = sentence);
+    }
+
+    public CommandRoute at(String otherTemplate) {
+        return with(route -> route.template = otherTemplate);
+    }
+
+    public CommandRoute body(Body kind) {
+        return with(route -> route.body = kind);
+    }
+
+    public CommandRoute inDialect(ApiDialect other) {
+        return with(route -> route.dialect = other);
+    }
+
+    /** It is also served below {@link #PREFIX}, unless a REST route has that path. */
+    public CommandRoute withPrefixAlias() {
+        return with(route -> route.hasAlias = true);
+    }
+
+    /** It belongs to the hivellm/synap-compatible API. */
+    public CommandRoute compatible() {
+        return inDialect(ApiDialect.SHORT).withPrefixAlias();
+    }
+
+    /** The parameters of the query. */
+    public CommandRoute query(FieldSchemaPart... fields) {
+        return with(route -> route.query = FieldSchema.of(fields));
+    }
+
+    /** The fields of the JSON body. */
+    public CommandRoute reads(FieldSchemaPart... fields) {
+        return with(route -> route.request = FieldSchema.of(fields));
+    }
+
+    /** The fields of the JSON response. */
+    public CommandRoute answers(FieldSchemaPart... fields) {
+        return with(route -> route.response = FieldSchema.of(fields));
+    }
+
+    /** The media types of the response, if it is not always JSON. The first is the usual one. */
+    public CommandRoute answersAs(String... types) {
+        return with(route -> route.media = List.of(types));
+    }
+
+    /** The status of a success, unless the handler sets another. With 204 the result is not sent. */
+    public CommandRoute status(int code) {
+        return with(route -> route.status = code);
+    }
+
+    /** It supports If-Match and If-None-Match. Other routes refuse writes with these headers. */
+    public CommandRoute withPreconditions() {
+        return with(route -> route.conditional = true);
+    }
+
+    /** It changes data although the method is GET. An image on a page cannot cause it, nor can a HEAD request. */
+    public CommandRoute changing() {
+        return with(route -> route.changing = true);
+    }
+
+    /** Links and forms of every site may lead to it. Such links can have any further parameters. */
+    public CommandRoute forEverySite() {
+        return with(route -> route.isPublic = true);
+    }
+
+    public String method() {
+        return method;
+    }
+
+    public String template() {
+        return template;
+    }
+
+    public Body body() {
+        return body;
+    }
+
+    public ApiDialect dialect() {
+        return dialect;
+    }
+
+    public List<String> media() {
+        return media;
+    }
+
+    public int status() {
+        return status;
+    }
+
+    public boolean hasAlias() {
+        return hasAlias;
+    }
+
+    public boolean conditional() {
+        return conditional;
+    }
+
+    public boolean isPublic() {
+        return isPublic;
+    }
+
+    /** Whether it changes data, with any method. */
+    public boolean changes() {
+        return changing || !method.equals("GET");
+    }
+
+    /** The names of the path's variables, in their order. */
+    public List<String> variables() {
+        return Stream.of(template.split("/", -1))
+                .filter(segment -> segment.startsWith("{"))
+                .map(segment -> segment.substring(1, segment.length() - 1))
+                .toList();
+    }
+
+    public String summaryOf(CommandSpec command) {
+        return summary == null ? command.summary() : summary;
+    }
+
+    /** Log shippers and links add parameters of their own, so such routes accept any. */
+    public FieldSchema queryOf(CommandSpec command) {
+        FieldSchema fields = query;
+        if (fields == null) {
+            fields = body == Body.NONE || body.isOpaque() ? command.arguments(template) : FieldSchema.NONE;
+        }
+        return isPublic || body.isOpaque() ? fields.withOthers() : fields;
+    }
+
+    public FieldSchema requestOf(CommandSpec command) {
+        if (request != null) {
+            return request;
+        }
+        return body == Body.JSON ? command.arguments(template) : FieldSchema.NONE;
+    }
+
+    public FieldSchema responseOf(CommandSpec command) {
+        if (response != null) {
+            return response;
+        }
+        return status == 204 ? FieldSchema.NONE : command.answers();
+    }
+}

@@ -1,8 +1,0 @@
-package io.synap.protocol.command;
-
-import java.util.List;
-
-/** One field or several, in the declaration of a schema. Immutable. */
-public sealed interface FieldSource permits Field, FieldSchema {
-    List<Field> fields();
-}

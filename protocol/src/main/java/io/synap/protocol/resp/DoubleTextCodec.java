@@ -1,0 +1,133 @@
+package io.synap.protocol.resp;
+
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.protocol.memory.RawMemory;
+import java.lang.ref.Reference;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads and writes floating-point numbers as Redis 7.2 does, in native memory. Thread-safe, no state. Writing allocates
+ * nothing; neither does reading an infinity, an integer of 18 digits or a decimal number of 15 digits.
+ */
+public final class DoubleTextCodec {
+    /** The space that {@link #put} needs. */
+    public static final int BYTES_MAX = 32;
+
+    /** A longer text is not accepted as a number. */
+    private static final int TEXT_BYTES_MAX = 5119;
+
+    private static final int LONG_DIGITS = 18;
+    private static final long EXACT_INTEGER_MAX = 1L << 53;
+    private static final double PLAIN_INTEGER_MAX = 0x1p62;
+
+    private static final Pattern DECIMAL = Pattern.compile("[+-]?([0-9]++\\.?[0-9]*+|\\.[0-9]++)([eE][+-]?[0-9]++)?");
+    private static final Pattern HEXADECIMAL =
+            Pattern.compile("[+-]?0[xX](\\p{XDigit}++\\.?\\p{XDigit}*+|\\.\\p{XDigit}++)([pP][+-]?[0-9]++)?");
+
+    private DoubleTextCodec() {}
+
+    /** The number; NaN if the text is none, or if the number is too large or too small for a double. */
+    public static double parse(long address, int length) {
+        return parse(address, length, false);
+    }
+
+    /**
+     * As {@link #parse}, but as Redis reads the ends of ranges and the weights of SORT: spaces may precede the number, a zero
+     * byte ends it, an empty text is 0, and a number that does not fit becomes 0 or an infinity.
+     */
+    public static double parseLeniently(long address, int length) {
+        int end = 0;
+        while (end < Math.min(length, TEXT_BYTES_MAX + 1) && RawMemory.getByte(address + end) != 0) {
+            end++;
+        }
+        int start = 0;
+        while (start < end && isSpace(RawMemory.getByte(address + start))) {
+            start++;
+        }
+        if (end > TEXT_BYTES_MAX) {
+            return Double.NaN;
+        }
+        return end == 0 ? 0 : parse(address + start, end - start, true);
+    }
+
+    private static boolean isSpace(byte character) {
+        return character == ' ' || (character >= '\t' && character <= '\r');
+    }
+
+    private static double parse(long address, int length, boolean saturates) {
+        int first = length == 0 ? 0 : RawMemory.getByte(address);
+        int start = first == '-' || first == '+' ? 1 : 0;
+        double sign = first == '-' ? -1 : 1;
+        long sum = 0;
+        int digits = 0;
+        int point = -1;
+        int at = start;
+        for (; at < length && digits < LONG_DIGITS; at++) {
+            int digit = RawMemory.getByte(address + at) - '0';
+            if (digit >= 0 && digit <= 9) {
+                sum = sum * 10 + digit;
+                digits++;
+            } else if (digit == '.' - '0' && point < 0) {
+                point = digits;
+            } else {
+                break;
+            }
+        }
+        if (at == length && digits > 0 && point < 0) {
+            return sign * sum;
+        }
+        if (at == length && digits > 0 && sum <= EXACT_INTEGER_MAX) {
+            // Both numbers are exact, so the quotient is rounded once.
+            return sign * sum / DoubleDigits.powerOfTen(digits - point);
+        }
+        if (RespText.equalsIgnoreCase(address + start, length - start, "INF")
+                || RespText.equalsIgnoreCase(address + start, length - start, "INFINITY")) {
+            return sign * Double.POSITIVE_INFINITY;
+        }
+        return length > TEXT_BYTES_MAX ? Double.NaN : parseAny(text(address, length), saturates);
+    }
+
+    private static double parseAny(String text, boolean saturates) {
+        Matcher parts = DECIMAL.matcher(text);
+        String complete = text;
+        if (!parts.matches()) {
+            if (!parts.usePattern(HEXADECIMAL).matches()) {
+                return Double.NaN;
+            }
+            complete = parts.group(2) == null ? text + "p0" : text;
+        }
+        double number = Double.parseDouble(complete);
+        boolean lost = Double.isInfinite(number)
+                || (number == 0 && parts.group(1).chars().anyMatch(digit -> digit > '0'));
+        return lost && !saturates ? Double.NaN : number;
+    }
+
+    /** Writes a short text that reads as the same number, and returns the address after it. */
+    public static long put(long target, double number) {
+        if (Double.isNaN(number)) {
+            return RespText.putAscii(target, "nan");
+        }
+        long at = Double.doubleToRawLongBits(number) < 0 ? RespText.putAscii(target, "-") : target;
+        double size = Math.abs(number);
+        if (size <= PLAIN_INTEGER_MAX && size == Math.rint(size)) {
+            return RespText.putLong(at, (long) size);
+        }
+        return Double.isInfinite(size) ? RespText.putAscii(at, "inf") : DoubleDigits.put(at, size);
+    }
+
+    /** The text of {@link #put}. */
+    public static String of(double number) {
+        NativeBuffer buffer = new NativeBuffer(BYTES_MAX);
+        try {
+            return text(buffer.address(), (int) (put(buffer.address(), number) - buffer.address()));
+        } finally {
+            Reference.reachabilityFence(buffer);
+        }
+    }
+
+    private static String text(long address, int length) {
+        return new String(RawMemory.toArray(address, length), StandardCharsets.ISO_8859_1);
+    }
+}

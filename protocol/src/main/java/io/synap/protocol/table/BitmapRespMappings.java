@@ -1,0 +1,95 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommandRoute.put;
+import static io.synap.protocol.table.CommonCollectionFields.ADDED;
+import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
+import static io.synap.protocol.table.CommonCollectionFields.KEY;
+import static io.synap.protocol.table.CommonCollectionFields.KEYS;
+import static io.synap.protocol.table.CommonCollectionFields.LENGTH;
+import static io.synap.protocol.table.CommonCollectionFields.START;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on bitmaps and HyperLogLogs. Immutable. */
+final class BitmapRespMappings {
+    private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "The position of the bit.");
+    private static final Argument VALUE = RespArgumentType.INTEGER.named("value", "The bit: 0 or 1.");
+    private static final Argument END =
+            RespArgumentType.INTEGER.named("end", "The last position; a negative number counts from the end.");
+    private static final Argument UNIT = RespArgumentType.choice(
+            "unit",
+            "What start and end count. If it is absent: bit, but byte for the route /api/v1/bitmaps/{key}.",
+            "byte",
+            "bit");
+
+    private static final Result COUNT =
+            RespReplyConversion.INTEGER.named("count", "The estimated number of different elements.");
+    private static final Argument ELEMENTS =
+            RespArgumentType.OCTETS.named("elements", "The elements. An array of numbers stands for these bytes.");
+    private static final Argument TTL_SECS =
+            RespArgumentType.INTEGER.named("ttl_secs", "The time to live of the key, in seconds.");
+    private static final Argument SOURCES =
+            RespArgumentType.KEYS.named("sources", "The keys to add to the destination.");
+    private static final Result POSITION = RespReplyConversion.POSITION.named(
+            "position", "The position of the first such bit; null if there is none.");
+    private static final Argument OPERATION =
+            RespArgumentType.choice("operation", "The operation.", "and", "or", "xor", "not");
+    private static final Argument SOURCE_KEYS = RespArgumentType.KEYS.named("source_keys", "The keys to combine.");
+    private static final Argument OPERATIONS = RespArgumentType.OPERATIONS.named(
+            "operations",
+            "Each has operation (get, set, incrby), offset, width, and perhaps signed, value, increment and overflow"
+                    + " (wrap, sat, fail).");
+    private static final Result RESULTS = RespReplyConversion.VALUES.named(
+            "results", "The result of each operation; null after an overflow with fail.");
+    private static final Part RANGE = ifGiven(START.orElse("0"), END.orElse("-1"), UNIT.orElse("bit"));
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("hyperloglog.pfadd", "PFADD", KEY, ifGiven(ELEMENTS))
+                    .then(ifGiven(word("EXPIRE"), KEY, TTL_SECS))
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/hyperloglogs/{key}"))
+                    .at(post("/hyperloglog/{key}/pfadd").compatible()),
+            mapping("hyperloglog.pfcount", "PFCOUNT", KEY, ifGiven(KEYS))
+                    .answers(COUNT, echo(KEY))
+                    .at(get("/api/v1/hyperloglogs/{key}"))
+                    .at(get("/hyperloglog/{key}/pfcount").compatible()),
+            mapping("hyperloglog.pfmerge", "PFMERGE", DESTINATION, SOURCES)
+                    .then(word("PFCOUNT"), DESTINATION)
+                    .answers(COUNT, echo(DESTINATION))
+                    .at(post("/hyperloglog/{destination}/pfmerge").compatible()),
+            mapping("bitmap.setbit", "SETBIT", KEY, OFFSET, VALUE)
+                    .answers(
+                            RespReplyConversion.INTEGER.named("old_value", "The previous bit."),
+                            echo(KEY),
+                            echo(OFFSET))
+                    .at(put("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .at(post("/bitmap/{key}/setbit").compatible()),
+            mapping("bitmap.getbit", "GETBIT", KEY, OFFSET)
+                    .answers(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
+                    .at(get("/api/v1/bitmaps/{key}/bits/{offset}"))
+                    .at(get("/bitmap/{key}/getbit/{offset}").compatible()),
+            mapping("bitmap.bitcount", "BITCOUNT", KEY, RANGE)
+                    .answers(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
+                    .at(get("/api/v1/bitmaps/{key}"))
+                    .at(get("/bitmap/{key}/bitcount").compatible()),
+            mapping("bitmap.bitpos", "BITPOS", KEY, VALUE, RANGE)
+                    .answers(POSITION, echo(KEY))
+                    .at(get("/bitmap/{key}/bitpos").compatible()),
+            mapping("bitmap.bitop", "BITOP", OPERATION, DESTINATION, SOURCE_KEYS)
+                    .answers(LENGTH, echo(DESTINATION))
+                    .at(post("/bitmap/{destination}/bitop").compatible()),
+            mapping("bitmap.bitfield", "BITFIELD", KEY, OPERATIONS)
+                    .answers(RESULTS, echo(KEY))
+                    .at(post("/bitmap/{key}/bitfield").compatible()));
+
+    private BitmapRespMappings() {}
+}

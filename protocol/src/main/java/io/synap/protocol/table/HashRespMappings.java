@@ -1,0 +1,158 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.CommandRoute.delete;
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.patch;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommandRoute.put;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.INTEGER;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.table.CommonCollectionFields.ADDED;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.FOUND;
+import static io.synap.protocol.table.CommonCollectionFields.GETALL_COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.INCREMENT;
+import static io.synap.protocol.table.CommonCollectionFields.KEY;
+import static io.synap.protocol.table.CommonCollectionFields.LENGTH;
+import static io.synap.protocol.table.CommonCollectionFields.METADATA;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
+import static io.synap.protocol.table.CommonCollectionFields.SUCCESS;
+import static io.synap.protocol.table.CommonCollectionFields.VALUE;
+import static io.synap.protocol.table.CommonCollectionFields.VALUES_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.VALUE_RESULT;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.lengthOf;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.word;
+
+import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on hashes. Immutable. */
+final class HashRespMappings {
+    private static final FieldSchema HASH_ENTRY = type(
+            "HashEntry",
+            any("field", "The field."),
+            any("value", "The value; an object with value_base64 if it is not UTF-8, and null if there is none."));
+
+    private static final Argument FIELD = RespArgumentType.VALUE.named("field", "The field.");
+    private static final Argument FIELDS = RespArgumentType.VALUES.named("fields", "The fields.");
+    private static final Argument NX = RespArgumentType.FLAG.named("nx", "Only fields without a deadline.");
+    private static final Argument XX = RespArgumentType.FLAG.named("xx", "Only fields with a deadline.");
+    private static final Argument GT = RespArgumentType.FLAG.named("gt", "Only if the deadline becomes later.");
+    private static final Argument LT = RespArgumentType.FLAG.named("lt", "Only if the deadline becomes earlier.");
+
+    private static final Result CREATED = RespReplyConversion.FLAG.named("created", "Whether it did not exist before.");
+    private static final Result BARE_LIST =
+            RespReplyConversion.VALUES.named("", "One element for each field; null for one that is absent.");
+    private static final Result DATA =
+            RespReplyConversion.PAIRS.named("data", arrayOf(HASH_ENTRY), "The fields with their values.");
+    private static final Result RESULTS = RespReplyConversion.VALUES.named(
+            "results",
+            arrayOf(INTEGER),
+            "For each field: 1 if it was done, 0 if a condition has prevented it, 2 if it was removed, -2 if it is"
+                    + " absent.");
+    private static final Result FIELD_TTLS = RespReplyConversion.VALUES.named(
+            "results", arrayOf(INTEGER), "For each field its time to live: -1 if it has none, -2 if it is absent.");
+    private static final Argument ENTRIES = RespArgumentType.PAIRS.named(
+            "fields", "The values by their fields, or a list of objects with field and value.");
+    private static final Argument INTEGER_INCREMENT =
+            RespArgumentType.INTEGER.named("increment", "The number to add; 1 if it is absent.");
+    private static final Argument TTL =
+            RespArgumentType.INTEGER.named("ttl", "The time to live of the fields, in seconds.");
+    private static final Argument TTL_MS =
+            RespArgumentType.INTEGER.named("ttl_ms", "The time to live of the fields, in milliseconds.");
+    private static final Argument EXPIRE_AT =
+            RespArgumentType.INTEGER.named("expire_at", "The time of expiry, in seconds since 1970.");
+    private static final Argument EXPIRE_AT_MS = RespArgumentType.INTEGER.named("expire_at_ms", "The time of expiry.");
+    private static final List<Part> EXPIRY_OPTIONS = List.of(NX, XX, GT, LT, word("FIELDS"), lengthOf(FIELDS), FIELDS);
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("hash.set", "HSET", KEY, FIELD, VALUE)
+                    .answers(CREATED, SUCCESS, echo(KEY), echo(FIELD))
+                    .at(put("/api/v1/hashes/{key}/fields/{field}"))
+                    .at(post("/hash/{key}/set").compatible()),
+            mapping("hash.setnx", "HSETNX", KEY, FIELD, VALUE)
+                    .answers(CREATED, echo(KEY), echo(FIELD))
+                    .at(post("/hash/{key}/setnx").compatible()),
+            mapping("hash.mset", "HSET", KEY, ENTRIES)
+                    .answers(ADDED, SUCCESS, echo(KEY))
+                    .at(patch("/api/v1/hashes/{key}"))
+                    .at(post("/hash/{key}/mset").compatible()),
+            mapping("hash.get", "HGET", KEY, FIELD)
+                    .answers(FOUND, VALUE_RESULT)
+                    .at(get("/api/v1/hashes/{key}/fields/{field}"), VALUE_RESULT)
+                    .at(get("/hash/{key}/{field}").compatible()),
+            mapping("hash.mget", "HMGET", KEY, FIELDS)
+                    .answers(RespReplyConversion.ASKED.named("values", "The values by their fields."))
+                    .at(post("/hash/{key}/mget").compatible(), BARE_LIST),
+            mapping("hash.getall", "HGETALL", KEY)
+                    .answers(RespReplyConversion.OBJECT.named("fields", "The values by their fields."), GETALL_COUNT)
+                    .at(get("/api/v1/hashes/{key}"))
+                    .at(
+                            get("/hash/{key}/getall").compatible(),
+                            RespReplyConversion.OBJECT.named("", "The values by their fields.")),
+            mapping("hash.keys", "HKEYS", KEY)
+                    .answers(
+                            RespReplyConversion.VALUES.named("keys", "The fields."),
+                            RespReplyConversion.VALUES.named("fields", "The same as keys."),
+                            GETALL_COUNT)
+                    .at(get("/hash/{key}/keys").compatible(), BARE_LIST),
+            mapping("hash.vals", "HVALS", KEY)
+                    .alias("hash.values")
+                    .answers(VALUES_RESULT, GETALL_COUNT)
+                    .at(get("/hash/{key}/vals").compatible(), BARE_LIST),
+            mapping("hash.exists", "HEXISTS", KEY, FIELD)
+                    .answers(RespReplyConversion.FLAG.named("exists", "Whether it exists."))
+                    .at(get("/hash/{key}/{field}/exists").compatible()),
+            mapping("hash.len", "HLEN", KEY)
+                    .answers(LENGTH)
+                    .at(get("/hash/{key}/len").compatible()),
+            mapping("hash.del", "HDEL", KEY, ifGiven(FIELD), ifGiven(FIELDS))
+                    .answers(RespReplyConversion.INTEGER.named("deleted", "How many were removed."), echo(KEY))
+                    .at(delete("/api/v1/hashes/{key}/fields/{field}"))
+                    .at(delete("/hash/{key}/del").compatible().body(CommandRoute.Body.JSON)),
+            mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.orElse("1"))
+                    .answers(RespReplyConversion.SUM.named("value", "The sum."))
+                    .at(post("/api/v1/hashes/{key}/fields/{field}/incr"))
+                    .at(post("/hash/{key}/incrby").compatible()),
+            mapping("hash.incrbyfloat", "HINCRBYFLOAT", KEY, FIELD, INCREMENT)
+                    .answers(RespReplyConversion.NUMBER.named(
+                            "value", "The sum; a string if it is too large for a double."))
+                    .at(post("/hash/{key}/incrbyfloat").compatible()),
+            mapping("hash.randfield", "HRANDFIELD", KEY, COUNT.orElse("1"), word("WITHVALUES"))
+                    .answers(DATA),
+            mapping("hash.scan", "HSCAN", KEY)
+                    .and(SCAN_OPTIONS)
+                    .answers(DATA.from(1), METADATA.from(0))
+                    .at(get("/api/v1/hashes/{key}/fields")),
+            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).answers(RESULTS),
+            mapping("hash.pexpire", "HPEXPIRE", KEY, TTL_MS)
+                    .and(EXPIRY_OPTIONS)
+                    .answers(RESULTS)
+                    .at(post("/api/v1/hashes/{key}/expire")),
+            mapping("hash.expireat", "HEXPIREAT", KEY, EXPIRE_AT)
+                    .and(EXPIRY_OPTIONS)
+                    .answers(RESULTS),
+            mapping("hash.pexpireat", "HPEXPIREAT", KEY, EXPIRE_AT_MS)
+                    .and(EXPIRY_OPTIONS)
+                    .answers(RESULTS),
+            mapping("hash.persist", "HPERSIST", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
+                    .answers(RespReplyConversion.VALUES.named(
+                            "results",
+                            arrayOf(INTEGER),
+                            "For each field: 1 if it was done, -1 if it had no deadline, -2 if it is absent.")),
+            mapping("hash.ttl", "HTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
+                    .answers(FIELD_TTLS),
+            mapping("hash.pttl", "HPTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
+                    .answers(FIELD_TTLS));
+
+    private HashRespMappings() {}
+}

@@ -1,0 +1,122 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.CommandRoute.put;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
+import static io.synap.protocol.table.CommonCollectionFields.FOUND;
+import static io.synap.protocol.table.CommonCollectionFields.KEY;
+import static io.synap.protocol.table.CommonCollectionFields.KEYS;
+import static io.synap.protocol.table.CommonCollectionFields.KEY_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.LENGTH;
+import static io.synap.protocol.table.CommonCollectionFields.REMOVED;
+import static io.synap.protocol.table.CommonCollectionFields.SOURCE;
+import static io.synap.protocol.table.CommonCollectionFields.START;
+import static io.synap.protocol.table.CommonCollectionFields.STOP;
+import static io.synap.protocol.table.CommonCollectionFields.SUCCESS;
+import static io.synap.protocol.table.CommonCollectionFields.VALUE;
+import static io.synap.protocol.table.CommonCollectionFields.VALUES_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.VALUE_RESULT;
+import static io.synap.protocol.table.RespCommandMapping.TIMEOUT;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.option;
+
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on lists. Immutable. */
+final class ListRespMappings {
+    private static final Argument VALUES = RespArgumentType.VALUES.named("values", "The values.");
+    private static final Argument INDEX =
+            RespArgumentType.INTEGER.named("index", "The position; a negative number counts from the end.");
+    private static final Argument FROM =
+            RespArgumentType.choice("from", "The end of the source; left if it is absent.", "left", "right");
+    private static final Argument TO =
+            RespArgumentType.choice("to", "The end of the destination; right if it is absent.", "left", "right");
+    private static final Argument REMOVAL_COUNT = RespArgumentType.INTEGER.named(
+            "count", "How many to remove: from the start if positive, from the end if negative, all if 0.");
+    private static final Argument SIDE =
+            RespArgumentType.choice("position", "The side of the pivot.", "before", "after");
+    private static final Argument PIVOT =
+            RespArgumentType.VALUE.named("pivot", "The element beside which the value is inserted.");
+    private static final Argument RANK =
+            RespArgumentType.INTEGER.named("rank", "Which match to return; a negative number counts from the end.");
+    private static final Result POSITION =
+            RespReplyConversion.POSITION.named("position", "The position, from 0; null if there is no match.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("list.lpush", "LPUSH", KEY, VALUES)
+                    .answers(LENGTH, echo(KEY))
+                    .at(post("/api/v1/lists/{key}/lpush"))
+                    .at(post("/list/{key}/lpush").compatible()),
+            mapping("list.rpush", "RPUSH", KEY, VALUES)
+                    .answers(LENGTH, echo(KEY))
+                    .at(post("/api/v1/lists/{key}/rpush"))
+                    .at(post("/list/{key}/rpush").compatible()),
+            mapping("list.lpushx", "LPUSHX", KEY, VALUES)
+                    .answers(LENGTH, echo(KEY))
+                    .at(post("/list/{key}/lpushx").compatible()),
+            mapping("list.rpushx", "RPUSHX", KEY, VALUES)
+                    .answers(LENGTH, echo(KEY))
+                    .at(post("/list/{key}/rpushx").compatible()),
+            mapping("list.lpop", "LPOP", KEY, COUNT.orElse("1"))
+                    .answers(VALUES_RESULT, echo(KEY))
+                    .at(post("/api/v1/lists/{key}/lpop"))
+                    .at(post("/list/{key}/lpop").compatible()),
+            mapping("list.rpop", "RPOP", KEY, COUNT.orElse("1"))
+                    .answers(VALUES_RESULT, echo(KEY))
+                    .at(post("/api/v1/lists/{key}/rpop"))
+                    .at(post("/list/{key}/rpop").compatible()),
+            mapping("list.range", "LRANGE", KEY, START.orElse("0"), STOP.orElse("-1"))
+                    .alias("list.lrange")
+                    .answers(VALUES_RESULT, echo(KEY))
+                    .at(get("/api/v1/lists/{key}"))
+                    .at(get("/list/{key}/range").compatible()),
+            mapping("list.len", "LLEN", KEY)
+                    .alias("list.llen")
+                    .answers(LENGTH, echo(KEY))
+                    .at(get("/list/{key}/len").compatible()),
+            mapping("list.index", "LINDEX", KEY, INDEX)
+                    .alias("list.lindex")
+                    .answers(VALUE_RESULT, echo(KEY), echo(INDEX))
+                    .at(get("/api/v1/lists/{key}/items/{index}"))
+                    .at(get("/list/{key}/index/{index}").compatible()),
+            mapping("list.set", "LSET", KEY, INDEX, VALUE)
+                    .alias("list.lset")
+                    .answers(SUCCESS, echo(KEY), echo(INDEX))
+                    .at(put("/api/v1/lists/{key}/items/{index}"))
+                    .at(post("/list/{key}/set").compatible()),
+            mapping("list.trim", "LTRIM", KEY, START.orElse("0"), STOP.orElse("-1"))
+                    .alias("list.ltrim")
+                    .answers(SUCCESS, echo(KEY))
+                    .at(post("/api/v1/lists/{key}/trim"))
+                    .at(post("/list/{key}/trim").compatible()),
+            mapping("list.rem", "LREM", KEY, REMOVAL_COUNT.orElse("0"), VALUE)
+                    .alias("list.lrem")
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/list/{key}/rem").compatible()),
+            mapping("list.insert", "LINSERT", KEY, SIDE.alias("before"), PIVOT, VALUE)
+                    .alias("list.linsert")
+                    .answers(LENGTH, echo(KEY))
+                    .at(post("/list/{key}/insert").compatible()),
+            mapping("list.pos", "LPOS", KEY, VALUE.alias("element"), option("RANK", RANK))
+                    .alias("list.lpos")
+                    .answers(POSITION, echo(KEY)),
+            mapping("list.rpoplpush", "RPOPLPUSH", SOURCE, DESTINATION)
+                    .answers(VALUE_RESULT, echo(SOURCE), echo(DESTINATION))
+                    .at(post("/list/{source}/rpoplpush/{destination}").compatible()),
+            mapping("list.move", "LMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"))
+                    .answers(VALUE_RESULT),
+            mapping("list.blpop", "BLPOP", KEYS, TIMEOUT)
+                    .answers(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1))
+                    .at(post("/api/v1/lists/blpop")),
+            mapping("list.brpop", "BRPOP", KEYS, TIMEOUT).answers(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1)),
+            mapping("list.bmove", "BLMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"), TIMEOUT)
+                    .answers(VALUE_RESULT)
+                    .at(post("/api/v1/lists/{source}/move")));
+
+    private ListRespMappings() {}
+}

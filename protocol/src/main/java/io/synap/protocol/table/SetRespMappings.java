@@ -1,0 +1,91 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.table.CommonCollectionFields.ADDED;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
+import static io.synap.protocol.table.CommonCollectionFields.KEY;
+import static io.synap.protocol.table.CommonCollectionFields.KEYS;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBER;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBERS;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBERS_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.METADATA;
+import static io.synap.protocol.table.CommonCollectionFields.REMOVED;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
+import static io.synap.protocol.table.CommonCollectionFields.SOURCE;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on sets. Immutable. */
+final class SetRespMappings {
+    private static final Result CARDINALITY =
+            RespReplyConversion.INTEGER.named("cardinality", "The number of members.");
+    private static final Result IS_MEMBER =
+            RespReplyConversion.FLAG.named("is_member", "Whether the set has the member.");
+    private static final Result RESULTS =
+            RespReplyConversion.FLAGS.named("results", "Whether the set has each member.");
+    private static final Result MOVED = RespReplyConversion.FLAG.named("moved", "Whether the source had the member.");
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping("set.add", "SADD", KEY, MEMBERS)
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/sets/{key}/members"))
+                    .at(post("/set/{key}/add").compatible()),
+            mapping("set.rem", "SREM", KEY, MEMBERS)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/api/v1/sets/{key}/remove"))
+                    .at(post("/set/{key}/rem").compatible()),
+            mapping("set.ismember", "SISMEMBER", KEY, MEMBER)
+                    .answers(IS_MEMBER, echo(KEY))
+                    .at(get("/api/v1/sets/{key}/members/{member}"))
+                    .at(post("/set/{key}/ismember").compatible()),
+            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS).answers(RESULTS),
+            mapping("set.members", "SMEMBERS", KEY)
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(get("/api/v1/sets/{key}"))
+                    .at(get("/set/{key}/members").compatible()),
+            mapping("set.card", "SCARD", KEY)
+                    .alias("set.size")
+                    .answers(
+                            RespReplyConversion.INTEGER.named("size", "The number of members."),
+                            CARDINALITY,
+                            COUNT_RESULT,
+                            echo(KEY))
+                    .at(get("/set/{key}/card").compatible()),
+            mapping("set.pop", "SPOP", KEY, COUNT.orElse("1"))
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(post("/set/{key}/pop").compatible()),
+            mapping("set.randmember", "SRANDMEMBER", KEY, COUNT.orElse("1"))
+                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .at(get("/set/{key}/randmember").compatible()),
+            mapping("set.move", "SMOVE", SOURCE, DESTINATION, MEMBER)
+                    .answers(MOVED, echo(SOURCE), echo(DESTINATION))
+                    .at(post("/set/{source}/move/{destination}").compatible()),
+            mapping("set.scan", "SSCAN", KEY)
+                    .and(SCAN_OPTIONS)
+                    .answers(
+                            RespReplyConversion.VALUES
+                                    .named("data", "The members.")
+                                    .from(1),
+                            METADATA.from(0))
+                    .at(get("/api/v1/sets/{key}/members")),
+            mapping("set.inter", "SINTER", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/inter").compatible()),
+            mapping("set.union", "SUNION", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/union").compatible()),
+            mapping("set.diff", "SDIFF", KEYS)
+                    .answers(MEMBERS_RESULT)
+                    .at(post("/set/diff").compatible()),
+            mapping("set.interstore", "SINTERSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
+            mapping("set.unionstore", "SUNIONSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
+            mapping("set.diffstore", "SDIFFSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)));
+
+    private SetRespMappings() {}
+}

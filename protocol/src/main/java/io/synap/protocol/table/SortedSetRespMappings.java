@@ -1,0 +1,173 @@
+package io.synap.protocol.table;
+
+import static io.synap.protocol.command.CommandRoute.get;
+import static io.synap.protocol.command.CommandRoute.post;
+import static io.synap.protocol.command.Field.any;
+import static io.synap.protocol.command.FieldSchema.type;
+import static io.synap.protocol.command.JsonType.arrayOf;
+import static io.synap.protocol.table.CommonCollectionFields.ADDED;
+import static io.synap.protocol.table.CommonCollectionFields.CH;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.COUNT_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.DESTINATION;
+import static io.synap.protocol.table.CommonCollectionFields.FOUND;
+import static io.synap.protocol.table.CommonCollectionFields.GETALL_COUNT;
+import static io.synap.protocol.table.CommonCollectionFields.INCREMENT;
+import static io.synap.protocol.table.CommonCollectionFields.KEY;
+import static io.synap.protocol.table.CommonCollectionFields.KEYS;
+import static io.synap.protocol.table.CommonCollectionFields.KEY_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBER;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBERS;
+import static io.synap.protocol.table.CommonCollectionFields.MEMBERS_RESULT;
+import static io.synap.protocol.table.CommonCollectionFields.METADATA;
+import static io.synap.protocol.table.CommonCollectionFields.NX;
+import static io.synap.protocol.table.CommonCollectionFields.REMOVED;
+import static io.synap.protocol.table.CommonCollectionFields.SCAN_OPTIONS;
+import static io.synap.protocol.table.CommonCollectionFields.START;
+import static io.synap.protocol.table.CommonCollectionFields.STOP;
+import static io.synap.protocol.table.CommonCollectionFields.XX;
+import static io.synap.protocol.table.RespCommandMapping.TIMEOUT;
+import static io.synap.protocol.table.RespCommandMapping.echo;
+import static io.synap.protocol.table.RespCommandMapping.ifGiven;
+import static io.synap.protocol.table.RespCommandMapping.lengthOf;
+import static io.synap.protocol.table.RespCommandMapping.mapping;
+import static io.synap.protocol.table.RespCommandMapping.option;
+import static io.synap.protocol.table.RespCommandMapping.word;
+
+import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.table.RespCommandMapping.Argument;
+import io.synap.protocol.table.RespCommandMapping.Part;
+import io.synap.protocol.table.RespCommandMapping.Result;
+import java.util.List;
+
+/** The named commands on sorted sets. Immutable. */
+final class SortedSetRespMappings {
+    private static final FieldSchema SCORED_MEMBER = type(
+            "ScoredMember",
+            any("member", "The member."),
+            any("score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent."));
+
+    private static final Argument MIN = RespArgumentType.NUMBER
+            .named("min", "The lowest score, such as 5, \"(5\" to exclude it, or \"-inf\".")
+            .orElse("-inf");
+    private static final Argument MAX = RespArgumentType.NUMBER
+            .named("max", "The highest score, such as 5, \"(5\" to exclude it, or \"inf\".")
+            .orElse("inf");
+    private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "How many to skip.");
+    private static final Argument WEIGHTS =
+            RespArgumentType.NUMBERS.named("weights", "A factor for the scores of each key.");
+    private static final Argument AGGREGATE = RespArgumentType.choice(
+            "aggregate", "How the scores of a member are combined; sum if it is absent.", "sum", "min", "max");
+
+    private static final Result SCORE = RespReplyConversion.NUMBER.named(
+            "score", "The score: a number, \"inf\" or \"-inf\". It is null for a member that is absent.");
+    private static final Result RANK =
+            RespReplyConversion.POSITION.named("rank", "The position, from 0; null if the member is absent.");
+    private static final Result ZRANGE_MEMBERS =
+            RespReplyConversion.SCORED.named("members", arrayOf(SCORED_MEMBER), "The members with their scores.");
+    private static final Result MEMBER_RESULT = RespReplyConversion.VALUE.named("member", "The member.");
+    private static final Argument NEW_SCORE =
+            RespArgumentType.NUMBER.named("score", "The score: a number, \"inf\" or \"-inf\".");
+    private static final Argument SCORED_MEMBERS = RespArgumentType.SCORED.named(
+            "members", "Objects with member and score, or only members if scores is given.");
+    private static final Argument LEX_MIN = RespArgumentType.VALUE.named(
+            "min", "The first member: \"[a\" includes it, \"(a\" excludes it, and \"-\" is the start.");
+    private static final Argument LEX_MAX =
+            RespArgumentType.VALUE.named("max", "The last member, in the same form; \"+\" is the end.");
+    private static final Result DATA =
+            RespReplyConversion.SCORED.named("data", arrayOf(SCORED_MEMBER), "The members with their scores.");
+    private static final Part PAGE = ifGiven(word("LIMIT"), OFFSET.orElse("0"), COUNT.orElse("-1"));
+    private static final List<Part> WEIGHTED_KEYS =
+            List.of(lengthOf(KEYS), KEYS, option("WEIGHTS", WEIGHTS), option("AGGREGATE", AGGREGATE));
+
+    static final List<RespCommandMapping> ALL = List.of(
+            mapping(
+                            "sortedset.zadd",
+                            "ZADD",
+                            KEY,
+                            NX,
+                            XX,
+                            RespArgumentType.FLAG.named("gt", "Change a score only if it becomes higher."),
+                            RespArgumentType.FLAG.named("lt", "Change a score only if it becomes lower."),
+                            CH,
+                            ifGiven(NEW_SCORE, MEMBER),
+                            ifGiven(SCORED_MEMBERS))
+                    .answers(ADDED, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/members"))
+                    .at(post("/sortedset/{key}/zadd").compatible()),
+            mapping("sortedset.zincrby", "ZINCRBY", KEY, INCREMENT.alias("score"), MEMBER)
+                    .answers(SCORE, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/members/{member}/incr"))
+                    .at(post("/sortedset/{key}/zincrby").compatible()),
+            mapping("sortedset.zrem", "ZREM", KEY, MEMBERS)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/remove"))
+                    .at(post("/sortedset/{key}/zrem").compatible()),
+            mapping("sortedset.zcard", "ZCARD", KEY)
+                    .answers(COUNT_RESULT, echo(KEY))
+                    .at(get("/sortedset/{key}/zcard").compatible()),
+            mapping("sortedset.zscore", "ZSCORE", KEY, MEMBER)
+                    .answers(SCORE, echo(KEY), echo(MEMBER))
+                    .at(get("/api/v1/sorted-sets/{key}/members/{member}"))
+                    .at(get("/sortedset/{key}/{member}/zscore").compatible()),
+            mapping("sortedset.zmscore", "ZMSCORE", KEY, MEMBERS)
+                    .answers(RespReplyConversion.VALUES.named("scores", "The score of each member."), echo(KEY))
+                    .at(post("/sortedset/{key}/zmscore").compatible()),
+            mapping("sortedset.zrank", "ZRANK", KEY, MEMBER)
+                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .at(get("/sortedset/{key}/{member}/zrank").compatible()),
+            mapping("sortedset.zrevrank", "ZREVRANK", KEY, MEMBER)
+                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .at(get("/sortedset/{key}/{member}/zrevrank").compatible()),
+            mapping("sortedset.zcount", "ZCOUNT", KEY, MIN, MAX)
+                    .answers(COUNT_RESULT, echo(KEY))
+                    .at(get("/sortedset/{key}/zcount").compatible()),
+            mapping("sortedset.zrange", "ZRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/api/v1/sorted-sets/{key}"))
+                    .at(get("/sortedset/{key}/zrange").compatible()),
+            mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/sortedset/{key}/zrevrange").compatible()),
+            mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), PAGE)
+                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .at(get("/api/v1/sorted-sets/{key}/members"))
+                    .at(get("/sortedset/{key}/zrangebyscore").compatible()),
+            mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), PAGE)
+                    .answers(ZRANGE_MEMBERS, echo(KEY)),
+            mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), PAGE)
+                    .answers(MEMBERS_RESULT, echo(KEY)),
+            mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
+                    .answers(ZRANGE_MEMBERS, echo(KEY)),
+            mapping("sortedset.zscan", "ZSCAN", KEY).and(SCAN_OPTIONS).answers(DATA.from(1), METADATA.from(0)),
+            mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.orElse("1"))
+                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .at(post("/api/v1/sorted-sets/{key}/popmin"))
+                    .at(post("/sortedset/{key}/zpopmin").compatible()),
+            mapping("sortedset.zpopmax", "ZPOPMAX", KEY, COUNT.orElse("1"))
+                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .at(post("/sortedset/{key}/zpopmax").compatible()),
+            mapping("sortedset.bzpopmin", "BZPOPMIN", KEYS, TIMEOUT)
+                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+            mapping("sortedset.bzpopmax", "BZPOPMAX", KEYS, TIMEOUT)
+                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+            mapping("sortedset.zremrangebyrank", "ZREMRANGEBYRANK", KEY, START, STOP)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/sortedset/{key}/zremrangebyrank").compatible()),
+            mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN, MAX)
+                    .answers(REMOVED, echo(KEY))
+                    .at(post("/sortedset/{key}/zremrangebyscore").compatible()),
+            mapping("sortedset.zinterstore", "ZINTERSTORE", DESTINATION)
+                    .and(WEIGHTED_KEYS)
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zinterstore").compatible()),
+            mapping("sortedset.zunionstore", "ZUNIONSTORE", DESTINATION)
+                    .and(WEIGHTED_KEYS)
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zunionstore").compatible()),
+            mapping("sortedset.zdiffstore", "ZDIFFSTORE", DESTINATION, lengthOf(KEYS), KEYS)
+                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .at(post("/sortedset/zdiffstore").compatible()));
+
+    private SortedSetRespMappings() {}
+}

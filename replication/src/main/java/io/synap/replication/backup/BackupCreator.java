@@ -1,0 +1,127 @@
+package io.synap.replication.backup;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.doctor.RepairPlan;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.WalFiles;
+import io.synap.replication.log.WalPosition;
+import io.synap.replication.raft.RaftLogTail;
+import io.synap.replication.segment.WalSegmentNames;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.SnapshotInfo;
+import io.synap.replication.snapshot.StorageManifest;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+
+/**
+ * Copies a data directory to another folder: the newest snapshot and the log after it. Operations on several shards are
+ * included completely or not at all. Thread-safe, no state. The copy is read again to verify it.
+ */
+public final class BackupCreator {
+    private BackupCreator() {}
+
+    /** Backs up a running server. It takes a new snapshot first, and waits for it. */
+    public static BackupReport create(NodePersistence persistence, FileStore files, Path target) throws IOException {
+        await(persistence.snapshots().snapshotNow());
+        // Nothing is deleted between snapshots, so the files in the manifest stay.
+        return await(persistence.snapshots().between(() -> copyRunning(persistence, files, target)));
+    }
+
+    private static BackupReport copyRunning(NodePersistence persistence, FileStore files, Path target)
+            throws IOException {
+        StorageManifest manifest = persistence.manifest().manifest();
+        SnapshotInfo newest = manifest.snapshots().getFirst();
+        WalPosition end = persistence.log().storedSynced();
+        List<Long> segments = persistence.log().segmentsFrom(newest.sequences());
+        if (segments.getFirst() > end.segment()) {
+            // The segment that starts at the snapshot is not durable yet.
+            segments = List.of(end.segment());
+        }
+        return new BackupCopyJob(files, persistence.directory(), target)
+                .run(
+                        manifest.withSnapshots(List.of(newest))
+                                .withSegmentAtLeast(end.segment())
+                                .copied(),
+                        segments,
+                        end);
+    }
+
+    /** Backs up the data directory of a stopped server; that of a cluster's member with its {@link RaftLogTail}. */
+    public static BackupReport create(Path directory, FileStore files, Path target) throws IOException {
+        return create(directory, files, target, true);
+    }
+
+    /** As above, with or without the tail. */
+    public static BackupReport create(Path directory, FileStore files, Path target, boolean withTail)
+            throws IOException {
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            RepairPlan plan = BackupCopyJob.examine(files, directory);
+            StorageManifest manifest = ManifestFile.read(files, directory)
+                    .withSnapshots(plan.base().stream().toList())
+                    .withSegmentAtLeast(plan.end().segment())
+                    .copied();
+            List<Long> segments = WalSegmentNames.list(files, directory).stream()
+                    .filter(number -> number >= plan.firstSegment())
+                    .toList();
+            BackupCopyJob job = new BackupCopyJob(files, directory, target);
+            job.copy(manifest, segments, plan.end());
+            if (!withTail) {
+                return job.finish(manifest);
+            }
+            RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.kept(), _ -> {});
+            if (tail.operations() > 0) {
+                manifest = appendTail(directory, files, target, manifest, plan);
+                job.countAfter(plan.end().segment());
+            }
+            return job.finish(manifest).with(tail.warnings());
+        }
+    }
+
+    /** The tail gets a history of its own, because the cluster can have committed other operations instead. */
+    private static StorageManifest appendTail(
+            Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan) throws IOException {
+        SecureRandom random = new SecureRandom();
+        Clock clock = Clock.systemUTC();
+        ReplicationHistoryId history = ReplicationHistoryId.random(random);
+        OperationLog log = WalFiles.open(
+                files,
+                target,
+                RaftLogTail.LOG_OPTIONS,
+                history,
+                plan.end().segment() + 1,
+                List.of(),
+                plan.kept(),
+                clock,
+                random);
+        try (log) {
+            var _ = RaftLogTail.read(files, directory, plan.kept(), record -> {
+                log.awaitCapacity(record.bytes());
+                var _ = log.append(record);
+            });
+        }
+        return copied.branched(history, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis())
+                .withSegmentAtLeast(log.storedEnd().segment())
+                .copied();
+    }
+
+    private static <T> T await(Future<T> work) throws IOException {
+        try {
+            return work.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted during a backup", e);
+        } catch (ExecutionException e) {
+            throw new IOException("the backup failed: " + e.getCause(), e.getCause());
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package io.synap.replication.backup;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.doctor.RepairPlan;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.history.ReplicationHistory;
+import io.synap.replication.history.ReplicationHistoryId;
+import io.synap.replication.segment.WalSegmentNames;
+import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.snapshot.StorageManifest;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** Restores a backup to the data directory of a server. Thread-safe, no state. */
+public final class BackupRestorer {
+    private BackupRestorer() {}
+
+    /**
+     * Verifies a backup, copies it into an empty directory and verifies the copy. The copy starts a new history,
+     * branched off the backup's, because the original server may have continued to run.
+     */
+    public static BackupReport restore(
+            Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random) throws IOException {
+        RepairPlan content = BackupCopyJob.examine(files, backup);
+        StorageManifest manifest = ManifestFile.read(files, backup);
+        StorageManifest restored = manifest.branched(
+                ReplicationHistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
+        List<Long> segments = WalSegmentNames.list(files, backup);
+        files.createDirectories(directory);
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            return new BackupCopyJob(files, backup, directory).run(restored, segments, content.end());
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.synap.replication.log;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The first failure of the log, which is final. Thread-safe. */
+final class WalFailureLatch {
+    private volatile @Nullable Throwable cause;
+
+    // Guarded by this.
+    private final List<Consumer<Throwable>> listeners = new ArrayList<>();
+
+    boolean isSet() {
+        return cause != null;
+    }
+
+    @Nullable
+    Throwable cause() {
+        return cause;
+    }
+
+    /** Sets the failure; later failures are ignored. */
+    void set(Throwable failure) {
+        List<Consumer<Throwable>> toTell;
+        synchronized (this) {
+            if (cause != null) {
+                return;
+            }
+            cause = failure;
+            toTell = List.copyOf(listeners);
+        }
+        toTell.forEach(listener -> listener.accept(failure));
+    }
+
+    /** Notifies the listener of the failure, at once if it has already happened. */
+    void listen(Consumer<Throwable> listener) {
+        Throwable happened;
+        synchronized (this) {
+            listeners.add(listener);
+            happened = cause;
+        }
+        if (happened != null) {
+            listener.accept(happened);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.synap.replication.log;
+
+import io.synap.replication.history.ShardSequenceVector;
+import io.synap.replication.segment.LiveWalSegment;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The position up to which the log can be read, and its readers. Thread-safe, except {@link #notifyReaders}. */
+final class WalReadableWatermark {
+    private final WalSegmentChain chain;
+    private final boolean syncedOnly;
+    private final SparseWalIndex marks = new SparseWalIndex();
+    private final List<Runnable> readers = new CopyOnWriteArrayList<>();
+    /** The end that readers know; owned by the writer. */
+    private WalPosition notifiedEnd = WalPosition.START;
+
+    /** @param syncedOnly whether data that a power cut can remove must not be read */
+    WalReadableWatermark(WalSegmentChain chain, boolean syncedOnly) {
+        this.chain = chain;
+        this.syncedOnly = syncedOnly;
+    }
+
+    WalPosition end() {
+        return syncedOnly ? chain.known() : chain.written();
+    }
+
+    WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
+        LiveWalSegment segment = chain.segmentAt(sequences);
+        if (segment == null) {
+            throw new WalTrimmedException(chain.oldest());
+        }
+        SparseWalIndex.Mark mark = marks.lastWithin(sequences);
+        SparseWalIndex.Mark start = mark != null && mark.position().segment() >= segment.number()
+                ? mark
+                : new SparseWalIndex.Mark(new WalPosition(segment.number(), 0), segment.start());
+        return new WalTailer(chain, marks, start, sequences);
+    }
+
+    void add(Runnable reader) {
+        readers.add(reader);
+    }
+
+    void remove(Runnable reader) {
+        readers.remove(reader);
+    }
+
+    /** Wakes the readers if there is more for them. */
+    void notifyReaders() {
+        if (readers.isEmpty()) {
+            return;
+        }
+        WalPosition end = end();
+        if (!end.equals(notifiedEnd)) {
+            notifiedEnd = end;
+            readers.forEach(Runnable::run);
+        }
+    }
+}

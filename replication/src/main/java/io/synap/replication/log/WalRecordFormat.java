@@ -1,0 +1,137 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.files.Crc32cChecksum;
+
+/**
+ * The format of a log record, which is the same in the ring and on disk. No state.
+ *
+ * <pre>
+ *  0  u32  length          the whole record, a multiple of 8
+ *  4  u32  checksum        CRC32C, see below
+ *  8  i64  time            milliseconds since 1970
+ * 16  u8   type            operations, mark, start, close
+ * 17  u24  part count      operations only
+ * 20  parts, each: u16 shard | u48 sequence, then the encoded operation
+ *     zeros up to the length
+ * </pre>
+ *
+ * <p>Mark, start and close contain at 24 and 32 the segment and offset before which everything is known to be synced.
+ * Start and close contain at 40 the sequences of the 64 shards.
+ *
+ * <p>The checksum covers the whole record; for the calculation, the checksum field contains the segment's random salt
+ * plus the record's position (offset / 8). So a record is valid only where it was written, and a value that looks like
+ * a record cannot be mistaken for one when the end of a log is searched for marks.
+ */
+final class WalRecordFormat {
+    static final byte OPERATIONS = 1;
+    /** Contains what is known to be synced. */
+    static final byte MARK = 2;
+    /** The first record of a segment in use. */
+    static final byte START = 3;
+    /** The last record of a log that was closed. */
+    static final byte CLOSE = 4;
+    /** Only between the members of a cluster: see {@link ShardDigest}. */
+    static final byte CHECK = 5;
+
+    static final int TIME = 8;
+    static final int TYPE_AND_COUNT = 16;
+    static final int HEADER_BYTES = 20;
+    static final int PART_BYTES = 8;
+    static final int PARTS_MAX = 0xff_ffff;
+    static final int MARK_BYTES = 40;
+    static final int VECTOR_BYTES = MARK_BYTES + 8 * HashSlots.SHARDS;
+    /** The size of the largest record, which a reader must be able to hold in memory. */
+    static final int RECORD_BYTES_MAX = 1 << 30;
+
+    private static final int SYNCED_SEGMENT = 24;
+    private static final int SYNCED_OFFSET = 32;
+    private static final long SEQUENCE_MASK = (1L << 48) - 1;
+
+    private WalRecordFormat() {}
+
+    /** The size of a record with one operation. */
+    static long singleBytes(int operationLength) {
+        return align(HEADER_BYTES + PART_BYTES + (long) operationLength);
+    }
+
+    static long align(long bytes) {
+        return bytes + 7 & ~7L;
+    }
+
+    static int typeAndCount(byte type, int count) {
+        return type | count << 8;
+    }
+
+    static byte type(long record) {
+        return RawMemory.getByte(record + TYPE_AND_COUNT);
+    }
+
+    static int partCount(long record) {
+        return RawMemory.getInt(record + TYPE_AND_COUNT) >>> 8;
+    }
+
+    static long time(long record) {
+        return RawMemory.getLong(record + TIME);
+    }
+
+    static long part(int shard, long sequence) {
+        return shard | sequence << 16;
+    }
+
+    static int shard(long part) {
+        return (int) part & 0xffff;
+    }
+
+    static long sequence(long part) {
+        return part >>> 16 & SEQUENCE_MASK;
+    }
+
+    /** Writes a mark, start or close record without its checksum. */
+    static int putControl(long record, byte type, long time, WalPosition synced, long[] sequences) {
+        int length = type == MARK ? MARK_BYTES : VECTOR_BYTES;
+        RawMemory.putLong(record, length);
+        RawMemory.putLong(record + TIME, time);
+        RawMemory.putLong(record + TYPE_AND_COUNT, typeAndCount(type, 0));
+        RawMemory.putLong(record + SYNCED_SEGMENT, synced.segment());
+        RawMemory.putLong(record + SYNCED_OFFSET, synced.offset());
+        if (type != MARK) {
+            for (int shard = 0; shard < sequences.length; shard++) {
+                RawMemory.putLong(record + MARK_BYTES + 8L * shard, sequences[shard]);
+            }
+        }
+        return length;
+    }
+
+    static WalPosition synced(long record) {
+        return new WalPosition(RawMemory.getLong(record + SYNCED_SEGMENT), RawMemory.getLong(record + SYNCED_OFFSET));
+    }
+
+    static long[] sequences(long record) {
+        long[] sequences = new long[HashSlots.SHARDS];
+        for (int shard = 0; shard < sequences.length; shard++) {
+            sequences[shard] = RawMemory.getLong(record + MARK_BYTES + 8L * shard);
+        }
+        return sequences;
+    }
+
+    /** Writes the checksum for the record's position. */
+    static void seal(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
+        RawMemory.putInt(record + 4, seed(salt, fileOffset));
+        RawMemory.putInt(record + 4, checksum.of(record, length));
+    }
+
+    /** Whether the checksum is valid; does not change the record. */
+    static boolean isSealed(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
+        int stored = RawMemory.getInt(record + 4);
+        RawMemory.putInt(record + 4, seed(salt, fileOffset));
+        boolean same = checksum.of(record, length) == stored;
+        RawMemory.putInt(record + 4, stored);
+        return same;
+    }
+
+    private static int seed(int salt, long fileOffset) {
+        return salt + (int) (fileOffset >>> 3);
+    }
+}

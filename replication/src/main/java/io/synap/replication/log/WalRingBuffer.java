@@ -1,0 +1,147 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.files.Crc32cChecksum;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ring buffer between appending threads and the writer. Thread-safe: any thread may claim and publish; only the log
+ * writer's thread consumes.
+ *
+ * <p>A thread claims space for a record with one fetch-and-add, and publishes the record by writing its length word
+ * last. Free memory contains only zeros, so the published part ends at the first zero length word. The writer needs no
+ * other signal, and appending threads do not wait for each other. A record that starts before the end of the ring may
+ * continue in a reserve area after it, so records are never split or padded. The same number of bytes at the start of
+ * the ring stays unused in that lap.
+ */
+final class WalRingBuffer {
+    /** In the upper half of a length word: the record is stored elsewhere, and this is only a reference. */
+    static final long STUB = 0xffff_ffffL << 32;
+
+    static final int STUB_BYTES = 24;
+
+    /** In the upper half of a length word: there is no record here. */
+    static final long EMPTY = 0xffff_fffeL << 32;
+
+    static final int EMPTY_BYTES = 8;
+
+    // Immutable.
+    private final long base;
+    private final long capacity;
+    private final long reserve;
+    private final long bytes;
+
+    /** Keeps the memory. */
+    @SuppressWarnings("unused")
+    private volatile @Nullable MemorySegment memory;
+
+    // Written by appending threads.
+    private final PaddedCounter claimed = new PaddedCounter();
+    // Written by the writer.
+    private final PaddedCounter consumed = new PaddedCounter();
+    private long room = Long.MAX_VALUE;
+    private volatile long claimable;
+
+    /** The reserve is how much all threads together may claim after asking for capacity. */
+    WalRingBuffer(int capacity, int recordBytesMax, int appendersMax) {
+        // Freed when unreachable or released, not when the log is closed, because a thread may still append.
+        this.bytes = capacity + (long) recordBytesMax;
+        MemorySegment allocated = Arena.ofAuto().allocate(bytes, 64);
+        this.memory = allocated;
+        this.base = allocated.address();
+        this.capacity = capacity;
+        this.reserve = (long) recordBytesMax * appendersMax;
+        this.claimable = capacity - reserve;
+    }
+
+    /** Limits how far claims may be ahead of the writer to this many bytes, for which the disk has space. */
+    void limit(long roomBytes) {
+        room = roomBytes;
+        long limited = Math.max(0, Math.min(capacity, roomBytes) - reserve);
+        if (limited != claimable) {
+            claimable = limited;
+        }
+    }
+
+    /** Whether every thread may claim one record. */
+    boolean hasCapacity() {
+        return claimed.get() - consumed.getAcquire() <= claimable;
+    }
+
+    boolean isHalfEmpty() {
+        return claimed.get() - consumed.getAcquire() <= Math.min(capacity / 2, claimable);
+    }
+
+    /**
+     * Claims the next bytes, a multiple of 8, and returns their position. They may be used as soon as they are
+     * {@link #isFree}.
+     */
+    long claim(int length) {
+        return claimed.getAndAdd(length);
+    }
+
+    /**
+     * Whether the memory up to a claimed position is free; before that, it contains records that are not written yet.
+     */
+    boolean isFree(long end) {
+        return end - consumed.getAcquire() <= capacity;
+    }
+
+    /** The position up to which records can be published. Threads that wait for memory have claimed more. */
+    long publishable() {
+        return Math.min(claimed.get(), consumed.getPlain() + capacity);
+    }
+
+    long address(long position) {
+        return base + offset(position);
+    }
+
+    long offset(long position) {
+        return position & capacity - 1;
+    }
+
+    void publish(long position, long lengthWord) {
+        RawMemory.putLongRelease(address(position), lengthWord);
+    }
+
+    /** The length word at a position, 0 if nothing is published there yet. */
+    long published(long position) {
+        return RawMemory.getLongAcquire(address(position));
+    }
+
+    long claimed() {
+        return claimed.get();
+    }
+
+    long consumed() {
+        return consumed.getAcquire();
+    }
+
+    /** Frees memory; the range starts at the consumed position and does not wrap around. */
+    void consume(long end) {
+        long from = consumed.getPlain();
+        RawMemory.fill(address(from), end - from, (byte) 0);
+        if (room != Long.MAX_VALUE) {
+            // Before the memory is freed, so that no more is claimed than fits on the disk.
+            limit(room - (end - from));
+        }
+        consumed.setRelease(end);
+    }
+
+    /** A checksum whose window is the ring. */
+    Crc32cChecksum checksum() {
+        return new Crc32cChecksum(base, bytes);
+    }
+
+    /** Whether a record at this position starts a new lap, so it is not adjacent in memory. */
+    boolean beginsLap(long from, long position) {
+        return (position & -capacity) != (from & -capacity);
+    }
+
+    /** Lets the memory be freed although the ring is still reachable. No thread may use it any more. */
+    void release() {
+        memory = null;
+    }
+}

@@ -1,0 +1,204 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.segment.WalSegmentHeader;
+import io.synap.replication.segment.WalSegmentNames;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Reads a segment file record by record. Confined to one thread. */
+final class WalSegmentReader implements Closeable {
+    /** The result of a read at a file position. */
+    enum Outcome {
+        RECORD,
+        /** Only zeros up to the end of the file. */
+        END,
+        /** Bytes that are not a valid record. */
+        INVALID
+    }
+
+    private static final long WINDOW_BYTES = 1 << 20;
+    /** The checksum budget of a record search; beyond it only small records are tried. */
+    private static final long SEARCH_BYTES_MAX = 1 << 30;
+
+    private final Path path;
+    private final FileHandle file;
+    private long size;
+    private final WalSegmentHeader header;
+    /** Grows to the size of the file, up to {@link #WINDOW_BYTES}. */
+    private final FileIoBuffer window = new FileIoBuffer(WalSegmentHeader.BYTES);
+
+    private long windowStart;
+    private long windowBytes;
+    private long offset = WalSegmentHeader.BYTES;
+    private long length;
+
+    WalSegmentReader(FileStore files, Path directory, long number) throws IOException {
+        this(files, number, WalSegmentNames.path(directory, number));
+    }
+
+    /** Reads a segment that does not have its final name yet. */
+    WalSegmentReader(FileStore files, long number, Path path) throws IOException {
+        this.path = path;
+        this.file = files.openForReading(path);
+        try {
+            this.size = file.size();
+            this.header = WalSegmentHeader.read(path, file, number);
+        } catch (IOException | RuntimeException e) {
+            file.close();
+            window.close();
+            throw e;
+        }
+    }
+
+    Path path() {
+        return path;
+    }
+
+    WalSegmentHeader header() {
+        return header;
+    }
+
+    long size() {
+        return size;
+    }
+
+    /** Sets the end of the readable part while the segment is still being written. */
+    void endAt(long end) {
+        size = end;
+    }
+
+    /** Sets the end of the readable part to the end of the file, when the segment is complete. */
+    void endWithFile() throws IOException {
+        size = file.size();
+    }
+
+    /** Continues at the start of a record, which is known from an earlier pass. */
+    void startAt(long place) {
+        offset = place;
+        length = 0;
+    }
+
+    /** Moves to the next record, at first to the first one. */
+    Outcome next() throws IOException {
+        offset += length;
+        length = 0;
+        if (offset + 8 > size) {
+            return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
+        }
+        long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(offset, 8)));
+        if (claimed == 0) {
+            return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
+        }
+        if (!isRecord(claimed)) {
+            return Outcome.INVALID;
+        }
+        length = claimed;
+        return Outcome.RECORD;
+    }
+
+    /** Moves to the next valid record after the current position, and skips everything in between. */
+    Outcome search() throws IOException {
+        long budget = SEARCH_BYTES_MAX;
+        length = 0;
+        for (long at = offset + 8; at + WalRecordFormat.MARK_BYTES <= size; at += 8) {
+            long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(at, 8)));
+            boolean small = claimed <= WalRecordFormat.VECTOR_BYTES;
+            if (claimed == 0 || (!small && budget < claimed)) {
+                continue;
+            }
+            offset = at;
+            if (isRecord(claimed)) {
+                length = claimed;
+                return Outcome.RECORD;
+            }
+            budget -= claimed % 8 == 0 && claimed <= size - at ? claimed : 0;
+        }
+        offset = size;
+        return Outcome.END;
+    }
+
+    private boolean isRecord(long claimed) throws IOException {
+        if (claimed < WalRecordFormat.HEADER_BYTES
+                || claimed % 8 != 0
+                || claimed > WalRecordFormat.RECORD_BYTES_MAX
+                || claimed > size - offset) {
+            return false;
+        }
+        byte type = WalRecordFormat.type(load(offset, WalRecordFormat.HEADER_BYTES + 4));
+        boolean plausible = switch (type) {
+            case WalRecordFormat.OPERATIONS -> true;
+            case WalRecordFormat.MARK -> claimed == WalRecordFormat.MARK_BYTES;
+            case WalRecordFormat.START, WalRecordFormat.CLOSE -> claimed == WalRecordFormat.VECTOR_BYTES;
+            default -> false;
+        };
+        if (!plausible) {
+            return false;
+        }
+        // First, because the window can grow, and its checksum with it.
+        long record = load(offset, claimed);
+        return WalRecordFormat.isSealed(window.checksum(), record, claimed, header.salt(), offset);
+    }
+
+    /** The position of the current record, or of invalid bytes. */
+    long offset() {
+        return offset;
+    }
+
+    WalPosition position() {
+        return new WalPosition(header.number(), offset);
+    }
+
+    /** The address of the current record, valid until the next move. */
+    long record() throws IOException {
+        return load(offset, length);
+    }
+
+    long length() {
+        return length;
+    }
+
+    private boolean isZeroFrom(long from) throws IOException {
+        return contentEnd(from) == from;
+    }
+
+    /** The position after the last byte that is not zero, but at least {@code from}. */
+    long contentEnd(long from) throws IOException {
+        long end = from;
+        for (long at = from; at < size; at += WINDOW_BYTES) {
+            long bytes = Math.min(WINDOW_BYTES, size - at);
+            long address = load(at, bytes);
+            for (long i = 0; i < bytes; i++) {
+                if (i % 8 == 0 && i + 8 <= bytes && RawMemory.getLong(address + i) == 0) {
+                    i += 7;
+                } else if (RawMemory.getByte(address + i) != 0) {
+                    end = at + i + 1;
+                }
+            }
+        }
+        return end;
+    }
+
+    /** The address of a range of the file, which must lie within it. */
+    private long load(long from, long bytes) throws IOException {
+        if (from < windowStart || from + bytes > windowStart + windowBytes) {
+            window.grow(Math.max(bytes, Math.min(WINDOW_BYTES, size - from)), 0);
+            windowStart = from;
+            windowBytes = file.read(from, window.address(), Math.min(window.bytes(), size - from));
+            if (windowBytes < bytes) {
+                throw new IOException(path + " was truncated while it was read");
+            }
+        }
+        return window.address() + (from - windowStart);
+    }
+
+    @Override
+    public void close() throws IOException {
+        window.close();
+        file.close();
+    }
+}

@@ -1,0 +1,137 @@
+package io.synap.replication.log;
+
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.replication.files.Crc32cChecksum;
+import java.io.IOException;
+import java.time.Clock;
+
+/** Moves records from the ring into segment files. Confined to the log writer's thread. */
+final class WalWriter {
+    /** Large enough that system calls cost little, and small enough that the data is still in the CPU cache. */
+    private static final long BATCH_BYTES_MAX = 512 << 10;
+
+    private final WalAppendBuffer input;
+    private final WalRingBuffer ring;
+    private final WalSegmentChain chain;
+    private final Clock clock;
+    private final Crc32cChecksum checksum;
+    private final long[] sequences;
+
+    private long batchStart;
+
+    WalWriter(WalAppendBuffer input, WalSegmentChain chain, Clock clock, long[] sequences) {
+        this.input = input;
+        this.ring = input.ring;
+        this.chain = chain;
+        this.clock = clock;
+        this.checksum = ring.checksum();
+        this.sequences = sequences;
+    }
+
+    void start() throws IOException {
+        chain.start(clock.millis(), sequences);
+    }
+
+    /** Writes the published part of what was claimed before the call; returns whether there was anything. */
+    boolean drain() throws IOException {
+        long position = ring.consumed();
+        long end = ring.publishable();
+        batchStart = position;
+        if (position == end || ring.published(position) == 0) {
+            return false;
+        }
+        chain.mark(clock.millis());
+        while (position < end) {
+            long word = ring.published(position);
+            if (word == 0) {
+                break;
+            }
+            if (position - batchStart >= BATCH_BYTES_MAX || ring.beginsLap(batchStart, position)) {
+                flush(position);
+            }
+            if ((word & WalRingBuffer.STUB) == WalRingBuffer.STUB) {
+                flush(position);
+                writeExternal(ring.address(position));
+                position += WalRingBuffer.STUB_BYTES;
+                ring.consume(position);
+                batchStart = position;
+            } else {
+                takeIntoBatch(position, word);
+                position += word;
+            }
+        }
+        flush(position);
+        return true;
+    }
+
+    private void takeIntoBatch(long position, long length) throws IOException {
+        if (!chain.fits(position - batchStart, length)) {
+            flush(position);
+            roll();
+        }
+        long record = ring.address(position);
+        follow(record);
+        long fileOffset = chain.offset() + (position - batchStart);
+        WalRecordFormat.seal(checksum, record, length, chain.salt(), fileOffset);
+    }
+
+    /** Continues in the next segment; everything that was taken from the ring must be written. */
+    void roll() throws IOException {
+        chain.roll(clock.millis(), sequences);
+    }
+
+    private void flush(long position) throws IOException {
+        if (position > batchStart) {
+            chain.write(ring.address(batchStart), position - batchStart);
+            ring.consume(position);
+            batchStart = position;
+        }
+    }
+
+    private void writeExternal(long stub) throws IOException {
+        long record = RawMemory.getLong(stub + 8);
+        long length = RawMemory.getLong(stub + 16);
+        if (!chain.fits(0, length)) {
+            roll();
+        }
+        follow(record);
+        WalRecordFormat.seal(checksum, record, length, chain.salt(), chain.offset());
+        chain.write(record, length);
+        input.free(record, length);
+    }
+
+    /** Checks the sequences. It is better to stop than to write a log that recovery would reject. */
+    private void follow(long record) {
+        int count = WalRecordFormat.partCount(record);
+        long at = record + WalRecordFormat.HEADER_BYTES;
+        for (int i = 0; i < count; i++) {
+            long part = RawMemory.getLong(at);
+            int shard = WalRecordFormat.shard(part);
+            long sequence = WalRecordFormat.sequence(part);
+            long operation = at + WalRecordFormat.PART_BYTES;
+            if (shard >= HashSlots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
+                throw new IllegalStateException(
+                        "shard %d: sequence %d does not follow the last one appended".formatted(shard, sequence));
+            }
+            sequences[shard] = sequence;
+            if (i + 1 < count) {
+                at = operation + EncodedOperation.length(operation);
+            }
+        }
+    }
+
+    /** Writes which part is known to be synced, while there is nothing else to write. */
+    void markIdle() throws IOException {
+        chain.mark(clock.millis());
+    }
+
+    /** Closes the log; everything must be written and synced before. */
+    void end() throws IOException {
+        if (ring.consumed() != ring.claimed()) {
+            throw new IllegalStateException("the log was closed while another thread appended to it");
+        }
+        chain.end(clock.millis(), sequences);
+    }
+}

@@ -1,0 +1,131 @@
+package io.synap.replication.raft;
+
+import io.synap.replication.DataDirectory;
+import io.synap.replication.UnusableDataDirectoryException;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.fullsync.FullSyncReceiver;
+import io.synap.replication.fullsync.ReplicaOfState;
+import io.synap.replication.snapshot.ManifestFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Quarantines the files of a member that cannot start, so that it can rejoin. No state. */
+public final class MemberDataQuarantine {
+    /** The cluster knows a member under another address than its configuration. */
+    static final class AddressChangedException extends IOException {
+        AddressChangedException(ClusterMember self, String known) {
+            super("the cluster knows " + self.name() + " at " + known + ", not at " + self.address()
+                    + "; a member can change its address only while the others run and have a leader");
+        }
+    }
+
+    /** The folder lacks entries that its member has acknowledged, so its votes could lose acknowledged writes. */
+    static final class RolledBackException extends IOException {
+        RolledBackException(long last, long confirmed) {
+            super("the folder of this server was rolled back to an earlier state: it ends with entry " + last
+                    + ", and this member has acknowledged entry " + confirmed
+                    + "\nStart it again when the others have a leader; it then copies their data.");
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemberDataQuarantine.class);
+
+    private static final long LEADER_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private MemberDataQuarantine() {}
+
+    /**
+     * Quarantines what has kept a member from starting, if the others continue without it. Otherwise the folder can be
+     * the last one with some writes, and stays as it is.
+     *
+     * @param group as the configuration names it
+     * @param failure why the start has failed; nothing of it may run any more
+     * @return whether the member can start
+     */
+    public static boolean repair(RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock)
+            throws IOException {
+        boolean moved = failure instanceof AddressChangedException;
+        if (!(moved || isDamage(failure)) || !AppliedIndex.isMember(directory)) {
+            return false;
+        }
+        if (!awaitOtherLeader(group, self)) {
+            if (failure instanceof IOException) {
+                return false;
+            }
+            // Ratis' own error names neither the folder nor what to do.
+            throw new IOException(
+                    "a file of the cluster in " + directory.resolve(AppliedIndex.RAFT_DIRECTORY)
+                            + " is damaged. Nothing was changed; start this server again when the others have a"
+                            + " leader, and it copies their data",
+                    failure);
+        }
+        FileStore files = new DiskFileStore();
+        RaftGroupId own = RaftNode.clusterIdOf(files, directory);
+        if (own != null && !own.equals(group.raft().getGroupId())) {
+            throw new IOException(
+                    "the folder of this server belongs to another cluster; start it with its own folder, or with an"
+                            + " empty one (--data)",
+                    failure);
+        }
+        try (Closeable _ = DataDirectory.lock(directory, files)) {
+            // In this order: without its votes the member joins as a new one, and without a manifest the rest is
+            // damaged.
+            List<String> names = new ArrayList<>(
+                    List.of(AppliedIndex.RAFT_DIRECTORY, ManifestFile.NAME, AppliedIndex.NAME, ReplicaOfState.NAME));
+            names.addAll(files.list(directory).stream()
+                    .filter(FullSyncReceiver::isData)
+                    .toList());
+            Path quarantine = directory.resolve(FullSyncReceiver.DAMAGED + clock.millis());
+            files.createDirectories(quarantine);
+            for (String name : names) {
+                if (files.exists(directory.resolve(name))) {
+                    files.rename(directory.resolve(name), quarantine.resolve(name));
+                    files.syncDirectory(directory);
+                }
+            }
+            files.syncDirectory(quarantine);
+            String reason = moved
+                    ? "it has another address"
+                    : String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+            LOG.warn("this server joins the cluster again, and keeps its former files in {}: {}", quarantine, reason);
+        }
+        return true;
+    }
+
+    /** The others need an election if this member has led, and a busy one does not answer at the first attempt. */
+    private static boolean awaitOtherLeader(RaftGroupClient group, String self) {
+        long deadline = System.nanoTime() + LEADER_WAIT_NANOS_MAX;
+        while (!group.hasLeaderWithout(self)) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            LockSupport.parkNanos(RETRY_NANOS);
+        }
+        return true;
+    }
+
+    private static boolean isDamage(Throwable failure) {
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof CorruptDataException
+                    || each instanceof RolledBackException
+                    || each instanceof ChecksumException
+                    || (each instanceof UnusableDataDirectoryException refused && refused.isDamage())) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,86 @@
+package io.synap.replication.segment;
+
+import io.synap.replication.files.FileErrors;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The next segment, which is prepared while the current one is written. Confined to the log writer's thread. If there
+ * is no disk space, preparing is retried until there is.
+ */
+public final class NextWalSegment {
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final WalSegmentPreallocator preparer;
+    private final BooleanSupplier stopped;
+
+    private long number;
+    private long triedNanos;
+    private boolean lacksSpace;
+    private CompletableFuture<PreparedWalSegment> segment = new CompletableFuture<>();
+
+    public NextWalSegment(WalSegmentPreallocator preparer, BooleanSupplier stopped) {
+        this.preparer = preparer;
+        this.stopped = stopped;
+    }
+
+    public void prepare(long wanted) {
+        number = wanted;
+        triedNanos = System.nanoTime();
+        segment = preparer.prepare(wanted);
+    }
+
+    /** Whether the last attempt failed because there was no disk space. */
+    public boolean lacksSpace() {
+        if (segment.isDone()) {
+            lacksSpace = segment.isCompletedExceptionally() && FileErrors.isFull(segment.exceptionNow());
+            if (lacksSpace && System.nanoTime() - triedNanos >= RETRY_NANOS) {
+                prepare(number);
+            }
+        }
+        return lacksSpace;
+    }
+
+    /**
+     * Returns the segment. It waits until the segment is ready, and for disk space if necessary, until the log must
+     * stop. The action is called if there is no space.
+     */
+    public PreparedWalSegment take(Runnable onLackOfRoom) throws IOException {
+        while (true) {
+            try {
+                return segment.get(RETRY_NANOS, TimeUnit.NANOSECONDS);
+            } catch (TimeoutException e) {
+                // Check again: the disk is slow.
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while waiting for the next segment");
+            } catch (ExecutionException e) {
+                if (!lacksSpace() || stopped.getAsBoolean()) {
+                    throw new IOException("the next segment could not be prepared", e.getCause());
+                }
+                onLackOfRoom.run();
+                LockSupport.parkNanos(RETRY_NANOS);
+            }
+        }
+    }
+
+    /** The size of the segment; 0 if it is not ready. */
+    public long bytes() {
+        return segment.isDone() && !segment.isCompletedExceptionally()
+                ? segment.resultNow().bytes()
+                : 0;
+    }
+
+    /** Returns the prepared segment if there is one; it will not be used. */
+    @Nullable
+    public PreparedWalSegment abandon() {
+        return segment.handle((prepared, failure) -> prepared).join();
+    }
+}

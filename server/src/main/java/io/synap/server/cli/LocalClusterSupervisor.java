@@ -1,0 +1,180 @@
+package io.synap.server.cli;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Supervises the members of a cluster as child processes, see {@link LocalMemberMain}. Thread-safe; each member has a thread. */
+final class LocalClusterSupervisor {
+    /**
+     * A member's launch parameters.
+     *
+     * @param options those of {@code synap server}
+     */
+    record MemberSpec(String name, String http, String resp, Path log, List<String> options) {}
+
+    /** A member is not restarted after this number of short runs in a row. */
+    private static final int SHORT_RUNS_MAX = 5;
+
+    private static final long SHORT_RUN_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+    /** Ctrl-C signals the members too, and one can exit before this process has handled the signal. */
+    private static final long SIGNAL_MILLIS_MAX = 200;
+
+    private final List<MemberSpec> members;
+    private final Duration restartDelay;
+    private final CountDownLatch stopping = new CountDownLatch(1);
+    private volatile int exitCode = ServerExitCodes.OK;
+
+    // Guarded by this.
+    private final Map<String, Process> processes = new HashMap<>();
+    private final Set<String> joined = new HashSet<>();
+    private String leader = "";
+
+    LocalClusterSupervisor(List<MemberSpec> members, Duration restartDelay) {
+        this.members = members;
+        this.restartDelay = restartDelay;
+    }
+
+    /**
+     * Runs until this process gets a signal. The members stop when it exits.
+     *
+     * @throws IOException if a member exits before the cluster is ready, or is in a crash loop
+     */
+    void run() throws IOException, InterruptedException {
+        Runtime.getRuntime()
+                .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(this::stop));
+        System.out.println("starting " + members.size() + " members");
+        CompletionService<Boolean> supervisors = new ExecutorCompletionService<>(
+                task -> Thread.ofPlatform().name("synap-supervisor").daemon().start(task));
+        for (MemberSpec member : members) {
+            var _ = supervisors.submit(() -> {
+                supervise(member);
+                return true;
+            });
+        }
+        try {
+            var _ = supervisors.take().get();
+        } catch (ExecutionException failed) {
+            exitCode = ServerExitCodes.FAILED;
+            throw failed.getCause() instanceof IOException reason ? reason : new IOException(failed);
+        }
+    }
+
+    private void supervise(MemberSpec member) throws IOException, InterruptedException {
+        Files.deleteIfExists(member.log());
+        int shortRuns = 0;
+        do {
+            long began = System.nanoTime();
+            Process process = start(member);
+            try (BufferedReader output = process.inputReader()) {
+                output.lines().forEach(line -> onOutput(member.name(), line));
+            }
+            String exit = member.name() + " exited with code " + process.waitFor();
+            if (stopping.await(SIGNAL_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+                return;
+            }
+            shortRuns = System.nanoTime() - began < SHORT_RUN_NANOS ? shortRuns + 1 : 0;
+            if (!isReady() || shortRuns == SHORT_RUNS_MAX) {
+                String when = isReady() ? ", and is in a crash loop" : " before the cluster was ready";
+                throw new IOException(exit + when + "; " + member.log() + " ends with:\n" + lastLine(member.log()));
+            }
+            System.out.println(exit + "; it restarts in " + restartDelay.toSeconds() + " s");
+        } while (!stopping.await(restartDelay.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
+    private static String lastLine(Path log) throws IOException {
+        try (Stream<String> lines = Files.lines(log)) {
+            return lines.reduce("", (_, later) -> later);
+        }
+    }
+
+    /** The launcher gives this process the JVM options of a server, so the members inherit them. */
+    private synchronized Process start(MemberSpec member) throws IOException {
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), LocalMemberMain.class.getName()));
+        command.addAll(member.options());
+        Process process = new ProcessBuilder(command)
+                .redirectError(Redirect.appendTo(member.log().toFile()))
+                .start();
+        if (processes.put(member.name(), process) != null) {
+            System.out.println(member.name() + " restarts, pid " + process.pid());
+        }
+        return process;
+    }
+
+    private synchronized boolean isReady() {
+        return joined.size() == members.size() && !leader.isEmpty();
+    }
+
+    private synchronized void onOutput(String name, String role) {
+        if (stopping.getCount() == 0 || !(role.equals("leader") || role.equals("follower"))) {
+            return;
+        }
+        boolean wasReady = isReady();
+        joined.add(name);
+        leader = role.equals("leader") ? name : leader;
+        if (wasReady) {
+            System.out.println(name + " is " + role + ", pid " + pid(name));
+        } else if (isReady()) {
+            printReady();
+        }
+    }
+
+    private void printReady() {
+        for (MemberSpec each : members) {
+            System.out.printf(
+                    "%s http=%s resp=%s pid=%d log=%s%n",
+                    each.name(), each.http(), each.resp(), pid(each.name()), each.log());
+        }
+        MemberSpec first = members.getFirst();
+        MemberSpec follower = first.name().equals(leader) ? members.getLast() : first;
+        System.out.printf(
+                "To watch a failover, open http://%s/#/cluster and run: kill -9 %d%n", follower.http(), pid(leader));
+        System.out.printf(
+                "ready http=%s resp=%s leader=%s (Ctrl-C stops the cluster)%n", first.http(), first.resp(), leader);
+    }
+
+    private long pid(String name) {
+        return Objects.requireNonNull(processes.get(name)).pid();
+    }
+
+    /** The shutdown hook. It holds the lock until the process ends, so that no member restarts. */
+    private synchronized void stop() {
+        stopping.countDown();
+        long deadline = System.nanoTime() + STOP_NANOS_MAX;
+        processes.values().forEach(each -> each.toHandle().destroy());
+        try {
+            for (Process each : processes.values()) {
+                if (!each.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    System.err.println("synap: the member with pid " + each.pid() + " does not stop, and is killed");
+                    each.toHandle().destroyForcibly();
+                    exitCode = ServerExitCodes.FAULT;
+                }
+            }
+        } catch (InterruptedException hurried) {
+            Thread.currentThread().interrupt();
+        }
+        // Without this, the JVM would exit with 128 + signal.
+        Runtime.getRuntime().halt(exitCode);
+    }
+}

@@ -1,0 +1,64 @@
+package io.synap.server.cli;
+
+import io.synap.cli.command.CliErrorReporter;
+import io.synap.logs.mining.file.FilePatternMiner;
+import io.synap.logs.parse.LogLineReader;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The commands that analyse logs. Those that use a server are added to it, see {@link RootCliCommand}. */
+@Command(
+        name = "logs",
+        description = "Analyse logs.",
+        mixinStandardHelpOptions = true,
+        subcommands = LogAnalysisCliCommand.Mine.class)
+final class LogAnalysisCliCommand {
+    /** Mines a file without a server. */
+    @Command(
+            name = "mine",
+            description = "Print the pattern of each line of a log as CSV. It needs no server.",
+            mixinStandardHelpOptions = true)
+    static final class Mine implements Callable<Integer> {
+        @Parameters(paramLabel = "FILE", description = "The log, also with gzip; - for standard input.")
+        private Path file = Path.of("-");
+
+        @Override
+        public Integer call() throws IOException {
+            if (Files.isDirectory(file)) {
+                throw new IOException(file + " is a folder; name a log in it");
+            }
+            // The rest of the heap is for the collector and for the tables that an eviction builds.
+            long bytesMax = Runtime.getRuntime().maxMemory() / 3;
+            try (InputStream log = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
+                // System.out would hide a full disk.
+                report(FilePatternMiner.mine(log, new FileOutputStream(FileDescriptor.out), bytesMax));
+            } catch (IOException failure) {
+                if (!CliErrorReporter.isClosedPipe(String.valueOf(failure.getMessage()))) {
+                    throw failure;
+                }
+            }
+            return ServerExitCodes.OK;
+        }
+
+        private static void report(FilePatternMiner.Summary summary) {
+            if (summary.cutLines() > 0) {
+                System.err.printf(
+                        "synap: %d of %d lines were read only up to %d bytes%n",
+                        summary.cutLines(), summary.lines(), LogLineReader.LINE_BYTES_MAX);
+            }
+            if (summary.evictedPatterns() > 0) {
+                System.err.printf(
+                        "synap: %d of %d patterns were evicted, so later lines could not widen them;"
+                                + " SYNAP_JAVA_OPTS=-Xmx1g keeps more%n",
+                        summary.evictedPatterns(), summary.patterns());
+            }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.cluster.sharding;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.ShardGroupTopology;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Distributes state that belongs to no shard. Thread-safe. Group 1 commits each change. The leaders of the other groups pull it when they
+ * are notified, and once a second. One thread runs all periodic tasks.
+ */
+public final class GlobalStateSync {
+    /** Work that may block on RPCs and commits. */
+    @FunctionalInterface
+    public interface Task {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(GlobalStateSync.class);
+    private static final long ROUND_MILLIS = 250;
+    private static final int ROUNDS_PER_PULL = 4;
+    private static final int FAILURES_PER_WARNING = 300;
+    /** Fewer failures in a row are normal during an election. */
+    private static final int FAILURES_BEFORE_WARNING = 10;
+
+    private static final String PULL = "pull ";
+
+    private final GroupRpcClient rpc;
+    private final DataNode node;
+    private final List<Periodic> tasks = new CopyOnWriteArrayList<>();
+
+    public GlobalStateSync(GroupRpcClient rpc) {
+        this.rpc = rpc;
+        this.node = rpc.node();
+    }
+
+    public GroupRpcClient rpc() {
+        return rpc;
+    }
+
+    /** Whether this server belongs to group 1. */
+    public boolean isFirstGroup() {
+        return rpc.self() == ShardGroupTopology.FIRST;
+    }
+
+    /** Whether this group has the feature level for shared state. */
+    public boolean isEnabled() {
+        return node.featureLevel().allows(FeatureLevel.SHARED_STATE);
+    }
+
+    /** Runs a task four times a second, and once a second while it fails. */
+    public void repeat(String subject, Task task) {
+        tasks.add(new Periodic(subject, 1, task));
+    }
+
+    /** Sets how the leader of another group copies a subject from group 1. Several threads can run the task at once. */
+    public void onPull(String subject, Task pull) {
+        Task onLeader = () -> {
+            if (node.role() == ReplicationRole.PRIMARY && isEnabled() && !isFirstGroup()) {
+                pull.run();
+            }
+        };
+        tasks.add(new Periodic(subject, ROUNDS_PER_PULL, onLeader));
+        rpc.on(PULL + subject, _ -> {
+            onLeader.run();
+            return Body.NONE;
+        });
+    }
+
+    /** Returns when each reachable group has pulled a subject. */
+    public void notifyGroups(String subject) {
+        List<Integer> groups = new ArrayList<>(node.groups().others());
+        groups.removeIf(group -> node.groups().leader(group) == null);
+        groups.addFirst(rpc.self());
+        groups.removeIf(group -> group == ShardGroupTopology.FIRST);
+        for (int group : groups) {
+            try {
+                var _ = rpc.call(group, PULL + subject, Body.NONE);
+            } catch (IOException | SynapException failed) {
+                LOG.warn("group {} receives the {} later: {}", group, subject, failed.getMessage());
+            }
+        }
+    }
+
+    /** Sends an idempotent RPC to the leader of group 1, see {@link GroupRpcClient#callWithRetry}. */
+    public DataInputStream callFirstGroup(String kind, Body body) throws InterruptedException {
+        return rpc.callWithRetry(() -> ShardGroupTopology.FIRST, LeaderTracker.WAIT_MILLIS_MAX, kind, body);
+    }
+
+    /** Waits for a commit, and throws the {@link SynapException} with which it fails. */
+    public static <T> T await(CompletionStage<T> commit) throws IOException, InterruptedException {
+        try {
+            return commit.toCompletableFuture().get(LeaderTracker.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException failed) {
+            if (failed.getCause() instanceof SynapException known) {
+                throw known;
+            }
+            throw new IOException("the change was not committed", failed);
+        }
+    }
+
+    /** Runs the periodic tasks until the server stops. */
+    public void start() {
+        var _ = rpc.run(() -> {
+            for (long round = 0; !rpc.isClosed(); round++) {
+                for (Periodic each : tasks) {
+                    each.runIfDue(round);
+                }
+                Thread.sleep(ROUND_MILLIS);
+            }
+        });
+    }
+
+    /** Confined to the thread of the periodic tasks. */
+    private static final class Periodic {
+        private final String subject;
+        private final int rounds;
+        private final Task task;
+        private long failures;
+
+        Periodic(String subject, int rounds, Task task) {
+            this.subject = subject;
+            this.rounds = rounds;
+            this.task = task;
+        }
+
+        void runIfDue(long round) throws InterruptedException {
+            if (round % (failures == 0 ? rounds : ROUNDS_PER_PULL) != 0) {
+                return;
+            }
+            try {
+                task.run();
+                failures = 0;
+            } catch (IOException | RuntimeException failed) {
+                failures++;
+                LOG.debug("the {} cannot be synchronized", subject, failed);
+                if (failures % FAILURES_PER_WARNING == FAILURES_BEFORE_WARNING) {
+                    LOG.warn("the {} cannot be synchronized with group 1: {}", subject, failed.getMessage());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.synap.server.core.durability;
+
+import io.synap.server.core.node.DataNode;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+
+/**
+ * Runs actions when a log position is synced. Confined to one event loop; the log's writer calls it through that loop's
+ * executor, once per fsync.
+ *
+ * <p>Actions run in order of arrival. One with a later position can delay its successors until the next fsync, which
+ * they usually need anyway.
+ */
+public final class WalSyncBarrier {
+    private record Waiter(long position, Runnable release) {}
+
+    private final DataNode node;
+    private final Executor eventLoop;
+    private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+    /** Whether there are waiters; read by the log's writer, so that it only wakes event loops that need it. */
+    private volatile boolean waiting;
+
+    public WalSyncBarrier(DataNode node, Executor eventLoop) {
+        this.node = node;
+        this.eventLoop = eventLoop;
+        node.onSynced(position -> {
+            if (waiting) {
+                eventLoop.execute(this::release);
+            }
+        });
+    }
+
+    /** Runs the action on this event loop once the position is synced. */
+    public void await(long position, Runnable release) {
+        if (waiters.isEmpty() && position <= node.synced()) {
+            release.run();
+        } else {
+            waiters.add(new Waiter(position, release));
+            waiting = true;
+            // The position may have been synced just before the waiter was added.
+            if (position <= node.synced()) {
+                eventLoop.execute(this::release);
+            }
+        }
+    }
+
+    private void release() {
+        long synced = node.synced();
+        Waiter head = waiters.peek();
+        while (head != null && head.position() <= synced) {
+            waiters.remove();
+            head.release().run();
+            head = waiters.peek();
+        }
+        waiting = head != null;
+    }
+}

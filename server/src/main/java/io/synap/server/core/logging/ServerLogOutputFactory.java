@@ -1,0 +1,114 @@
+package io.synap.server.core.logging;
+
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.joran.spi.ConsoleTarget;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
+import ch.qos.logback.core.util.FileSize;
+import io.synap.server.config.LoggingConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.util.Map;
+
+/** Creates the outputs that a configuration asks for. Confined to one thread. */
+final class ServerLogOutputFactory {
+    private static final String TEXT_PATTERN =
+            "%d{HH:mm:ss.SSS} %-5level %logger{0} [%X{request_id:--}] %replace(%msg %kvp){'\\R', ' '}%n";
+
+    private final LoggerContext context;
+    private final LoggingConfig config;
+
+    ServerLogOutputFactory(LoggerContext context, LoggingConfig config) {
+        this.context = context;
+        this.config = config;
+    }
+
+    /** @throws IOException if the output cannot be used; the message names the setting */
+    ServerLogOutput open(Map<String, String> environment, String version) throws IOException {
+        CollectorAuthHeader authorization = CollectorAuthHeader.of(config);
+        return switch (config.output()) {
+            case STDERR -> standardError();
+            case STDOUT -> console(ConsoleTarget.SystemOut);
+            case FILE -> file();
+            case HTTP -> {
+                var _ = authorization.read();
+                yield collector(new HttpLogSender(URI.create(config.url().orElseThrow()), authorization));
+            }
+            case OTLP -> {
+                var _ = authorization.read();
+                yield collector(new OtlpLogSender(config.url(), authorization, environment, version));
+            }
+        };
+    }
+
+    LogbackAppenderOutput standardError() {
+        return console(ConsoleTarget.SystemErr);
+    }
+
+    private LogbackAppenderOutput console(ConsoleTarget target) {
+        ConsoleAppender<ILoggingEvent> lines = new ConsoleAppender<>();
+        lines.setTarget(target.getName());
+        return started(lines);
+    }
+
+    /** An appender as an output that writes in the configured format. */
+    LogbackAppenderOutput started(OutputStreamAppender<ILoggingEvent> lines) {
+        lines.setContext(context);
+        lines.setEncoder(encoder());
+        lines.start();
+        return new LogbackAppenderOutput(lines);
+    }
+
+    private LogCollectorOutput collector(ServerLogSender sender) {
+        return new LogCollectorOutput(
+                sender, new LoggingErrorReporter(context, standardError().appender()));
+    }
+
+    private LogbackAppenderOutput file() throws IOException {
+        RollingFileAppender<ILoggingEvent> lines = new RollingFileAppender<>();
+        lines.setContext(context);
+        lines.setFile(config.file().toString());
+        SizeAndTimeBasedRollingPolicy<ILoggingEvent> files = new SizeAndTimeBasedRollingPolicy<>();
+        files.setContext(context);
+        files.setParent(lines);
+        files.setFileNamePattern(config.file() + ".%d{yyyy-MM-dd}.%i.gz");
+        files.setMaxFileSize(new FileSize(config.fileBytesMax()));
+        files.setMaxHistory(config.filesDaysMax());
+        files.setTotalSizeCap(new FileSize(config.filesBytesMax()));
+        files.setCleanHistoryOnStart(true);
+        files.start();
+        lines.setRollingPolicy(files);
+        LogbackAppenderOutput output = started(lines);
+        if (!lines.isStarted()) {
+            throw new IOException("logging.file: '" + config.file() + "' cannot be written");
+        }
+        return output;
+    }
+
+    private Encoder<ILoggingEvent> encoder() {
+        Encoder<ILoggingEvent> encoder = switch (config.format()) {
+            case JSON -> new LogbackJsonEncoder();
+            case TEXT -> textEncoder();
+        };
+        encoder.setContext(context);
+        encoder.start();
+        return encoder;
+    }
+
+    private Encoder<ILoggingEvent> textEncoder() {
+        PatternLayout layout = new PatternLayout();
+        layout.setContext(context);
+        layout.getInstanceConverterMap().put("kvp", ServerLogFields.Text::new);
+        layout.setPattern(TEXT_PATTERN);
+        layout.start();
+        LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+        encoder.setLayout(layout);
+        return encoder;
+    }
+}

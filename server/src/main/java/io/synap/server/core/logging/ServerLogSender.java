@@ -1,0 +1,28 @@
+package io.synap.server.core.logging;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.List;
+
+/** Sends lines to a collector. Confined to one thread. */
+interface ServerLogSender {
+    /** The collector refuses lines, and would refuse them again. */
+    final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        RefusedException(String reason) {
+            super(reason);
+        }
+    }
+
+    /** @throws IOException if it can succeed later, except for {@link RefusedException} */
+    void send(List<ILoggingEvent> lines) throws IOException, InterruptedException;
+
+    void close();
+
+    /** Why a request has failed. The exception of a refused connection has no message. */
+    static String reason(Throwable failed) {
+        return failed instanceof ConnectException ? "there is no connection to the collector" : failed.toString();
+    }
+}

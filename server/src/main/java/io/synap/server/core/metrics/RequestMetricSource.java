@@ -1,0 +1,30 @@
+package io.synap.server.core.metrics;
+
+import io.synap.protocol.error.ErrorCode;
+import java.util.function.BiConsumer;
+
+/** A source of metrics that also feeds the performance monitor. Thread-safe. All counts are since the start. */
+public interface RequestMetricSource extends MetricSource {
+    /** The requests that a transport has received. */
+    default long requests() {
+        return 0;
+    }
+
+    /** Failures that are no client's mistake. Internal errors are counted from the server's log, not by their transport. */
+    default long faults() {
+        return 0;
+    }
+
+    /** Passes the durations of each operation, with a name such as {@code kv.get} or {@code GET /health}. A name can repeat. */
+    default void forEachDuration(BiConsumer<String, Histogram> action) {}
+
+    /** Whether {@link #forEachDuration} can pass this name. */
+    default boolean isTimed(String operation) {
+        return false;
+    }
+
+    /** Whether the server could not take or confirm a command. A redirection is the normal work of a cluster. */
+    static boolean isUnavailable(ErrorCode code) {
+        return (code.httpStatus() == 503 || code.httpStatus() == 504) && code != ErrorCode.MOVED;
+    }
+}

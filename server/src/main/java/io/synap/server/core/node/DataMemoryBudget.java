@@ -1,0 +1,76 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.kv.EvictionPolicy;
+import java.util.function.LongSupplier;
+
+/** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
+public final class DataMemoryBudget {
+    private final LongSupplier used;
+    private final ExtensionMemoryBudget logs = new ExtensionMemoryBudget(this);
+    private volatile long maxBytes;
+    private volatile EvictionPolicy policy;
+    private volatile int familiesPercentMax = 100;
+    private volatile boolean evictionSuspended;
+
+    /** A maximum of 0 means none. */
+    public DataMemoryBudget(LongSupplier used, long maxBytes, EvictionPolicy policy) {
+        this.used = used;
+        this.maxBytes = maxBytes;
+        this.policy = policy;
+    }
+
+    public ExtensionMemoryBudget logs() {
+        return logs;
+    }
+
+    public long usedBytes() {
+        return used.getAsLong();
+    }
+
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    public EvictionPolicy policy() {
+        return policy;
+    }
+
+    /** While eviction is suspended, writes above the maximum are refused whatever the policy is. */
+    public void suspendEviction(boolean suspended) {
+        evictionSuspended = suspended;
+    }
+
+    public boolean isEvictionSuspended() {
+        return evictionSuspended;
+    }
+
+    EvictionPolicy effectivePolicy() {
+        return evictionSuspended ? EvictionPolicy.NOEVICTION : policy;
+    }
+
+    public void change(long newMaxBytes, EvictionPolicy newPolicy) {
+        maxBytes = newMaxBytes;
+        policy = newPolicy;
+    }
+
+    /** Limits queues, rooms, topics and sessions to this percentage of the maximum. */
+    public void boundFamilies(int percentMax) {
+        familiesPercentMax = percentMax;
+    }
+
+    /** Whether queues, rooms, topics and sessions have their own limit. */
+    boolean bounds() {
+        return familiesPercentMax < 100 && maxBytes != 0;
+    }
+
+    /** The maximum size of queues, rooms, topics and sessions; 0 if there is no maximum. */
+    public long familiesMaxBytes() {
+        return familiesPercentMax == 100 ? maxBytes : maxBytes / 100 * familiesPercentMax;
+    }
+
+    /** The free size; negative above the maximum. */
+    public long freeBytes() {
+        long max = maxBytes;
+        return max == 0 ? Long.MAX_VALUE : max - used.getAsLong();
+    }
+}

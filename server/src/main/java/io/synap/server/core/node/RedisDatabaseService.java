@@ -1,0 +1,164 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.core.security.EffectivePermissions;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Counts, empties and exchanges databases with their keys and rooms, for a client of the Redis protocol. Confined to
+ * the thread of its accessor.
+ */
+public final class RedisDatabaseService {
+    /** The usual size of the operation that removes a room, with a long name. */
+    private static final int ROOM_BYTES = 128;
+
+    private final DataNode node;
+    private final ShardAccessor access;
+    private final OperationWriter writer = new OperationWriter();
+
+    public RedisDatabaseService(DataNode node, ShardAccessor access) {
+        this.node = node;
+        this.access = access;
+    }
+
+    /** The number of keys in the current database, with the rooms that are keys for the client. */
+    public long size(EffectivePermissions rights) {
+        long size = access.keys().keyCount();
+        if (rights.allowAllRooms(Permission.READ)) {
+            return size + node.serverRooms().otherCount(access.database());
+        }
+        for (int index = 0;
+                index < HashSlots.SHARDS && rights.allowAny(PermissionDomain.STREAM, Permission.READ);
+                index++) {
+            try {
+                size += keyRooms(access.openAt(index), access.database()).size();
+            } finally {
+                access.close();
+            }
+        }
+        return size;
+    }
+
+    private List<StreamRoom> keyRooms(Shard shard, int database) {
+        List<StreamRoom> rooms = new ArrayList<>();
+        for (StreamRoom room : shard.streams().tables().of(database).all()) {
+            if (access.rooms().isKey(room)) {
+                rooms.add(room);
+            }
+        }
+        return rooms;
+    }
+
+    /** The approximate size of {@link #flush} in the log. */
+    public long logBytes() {
+        long rooms = HashSlots.SHARDS;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            rooms += node.shard(index).streams().roomCount();
+        }
+        return rooms * ROOM_BYTES;
+    }
+
+    /** Removes the keys of a range of databases, and the rooms that the client may remove, as one record. */
+    public void flush(int first, int last) {
+        access.ensureServing();
+        long shards = access.batches().lockServed();
+        try {
+            List<StreamRoom> rooms = new ArrayList<>();
+            // They are no keys any more, but the size of a database counts them until they are removed.
+            List<StreamRoom> expired = new ArrayList<>();
+            for (int database = first; database <= last; database++) {
+                for (Shard shard : each(shards)) {
+                    rooms.addAll(keyRooms(shard, database));
+                    for (StreamRoom room : shard.streams().tables().of(database).all()) {
+                        if (room.isExpired(access.now())) {
+                            expired.add(room);
+                        }
+                    }
+                }
+            }
+            rooms.removeIf(room -> !access.rooms().may(Permission.CONFIGURE, room));
+            access.rooms().remove(expired, OperationType.ROOM_EXPIRED, null);
+            access.rooms().remove(rooms, OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+            for (int database = last; database >= first; database--) {
+                if (node.engine().keyCount(database) > 0) {
+                    long operation =
+                            writer.begin(OperationType.FLUSH, Bytes.EMPTY).end();
+                    EncodedOperation.setDatabase(operation, database);
+                    var _ = access.batches().applyToAll(operation, shards);
+                }
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
+    /**
+     * Exchanges two databases. The server's rooms, and those that exclusive groups read, stay where they are.
+     *
+     * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms
+     */
+    public void swap(int one, int other, EffectivePermissions rights) {
+        access.ensureServing();
+        if (!node.groups().servesAll()) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "SWAPDB is not allowed in cluster mode");
+        }
+        long shards = access.batches().lockServed();
+        try {
+            boolean hasRooms =
+                    node.serverRooms().otherCount(one) + node.serverRooms().otherCount(other) > 0;
+            for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
+                if (hasRooms && !rights.allowAllRooms(needed)) {
+                    throw EffectivePermissions.missing(PermissionDomain.STREAM, needed, "");
+                }
+            }
+            if (one != other) {
+                swap(one, other, each(shards));
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
+    private void swap(int one, int other, List<Shard> shards) {
+        Set<Bytes> staying = new HashSet<>();
+        for (Shard shard : one == 0 || other == 0 ? shards : List.<Shard>of()) {
+            staying.addAll(node.serverRooms().in(shard));
+            staying.addAll(shard.topics().roomsOfGroups());
+        }
+        Map<Integer, List<Bytes>> byShard =
+                staying.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
+        for (Shard shard : shards) {
+            writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other);
+            byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
+            long operation = writer.end();
+            EncodedOperation.setDatabase(operation, one);
+            access.ensureLevel(operation);
+            var _ = access.batches().applyToAll(operation, 1L << shard.index());
+        }
+    }
+
+    private List<Shard> each(long shards) {
+        return IntStream.range(0, HashSlots.SHARDS)
+                .filter(index -> (shards >>> index & 1) != 0)
+                .mapToObj(node::shard)
+                .toList();
+    }
+}

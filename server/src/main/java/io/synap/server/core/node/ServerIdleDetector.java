@@ -1,0 +1,39 @@
+package io.synap.server.core.node;
+
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** Tells {@link ExpirySweeper} whether requests have run since its last round, so that an idle server can sleep. Thread-safe. */
+final class ServerIdleDetector {
+    private enum State {
+        QUIET,
+        SLEEPING,
+        ACTIVE
+    }
+
+    private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
+    private volatile @Nullable Thread watcher;
+
+    /** Called before the watcher looks at the shards. A write that it does not see takes a shard's lock later, and so sees this. */
+    void watch() {
+        watcher = Thread.currentThread();
+        state.set(State.QUIET);
+    }
+
+    /** Called after each batch. */
+    void report() {
+        if (state.get() != State.ACTIVE
+                && !Thread.currentThread().equals(watcher)
+                && state.getAndSet(State.ACTIVE) == State.SLEEPING) {
+            LockSupport.unpark(watcher);
+        }
+    }
+
+    /** Sleeps until the next batch, for this time at most; not at all if there was one since {@link #watch}. */
+    void await(long nanos) {
+        if (nanos > 0 && state.compareAndSet(State.QUIET, State.SLEEPING)) {
+            LockSupport.parkNanos(this, nanos);
+        }
+    }
+}

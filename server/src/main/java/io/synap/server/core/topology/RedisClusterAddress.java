@@ -1,0 +1,19 @@
+package io.synap.server.core.topology;
+
+import io.synap.server.core.topology.LeaderTracker.Server;
+
+/** Where cluster clients of Redis reach a member. They expect an IPv6 address without brackets, also before a port. Stateless. */
+public final class RedisClusterAddress {
+    private RedisClusterAddress() {}
+
+    /** Its name or IP address. */
+    public static String host(Server member) {
+        String host = member.host();
+        return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+    }
+
+    /** {@code HOST:PORT}, with the port of the Redis protocol. */
+    public static String of(Server member) {
+        return host(member) + ":" + member.ports().resp();
+    }
+}

@@ -1,0 +1,160 @@
+package io.synap.server.core.value;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BinaryNode;
+import io.synap.protocol.memory.RawMemory;
+import java.lang.ref.Reference;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts values from and to JSON. Stateless.
+ *
+ * <p>Input: a string is stored as its text, bytes (of clients that can send them) unchanged, any other JSON value as
+ * its compact text, and {@code value_base64} as the decoded bytes. Output: UTF-8 text is written as a string, other
+ * bytes as base64 in a field that says so. Where the hivellm/synap-compatible API parses stored values ({@code mget},
+ * {@code old_value}), {@link #natural} does the same.
+ */
+public final class ValueJsonCodec {
+    /** Numbers with at most this many characters are exact in every client. */
+    private static final int EXACT_NUMBER_CHARS_MAX = 15;
+
+    private ValueJsonCodec() {}
+
+    /** Copies the value from a request's fields. */
+    public static void read(JsonObjectReader fields, NativeByteString target) {
+        String encoded = fields.textOrNull("value_base64");
+        JsonNode value = fields.find("value");
+        if (encoded == null) {
+            read(value == null ? fields.any("value") : value, target);
+            return;
+        }
+        if (value != null) {
+            throw JsonObjectReader.invalid("'value' and 'value_base64' exclude each other");
+        }
+        try {
+            target.set(Base64.getDecoder().decode(encoded));
+        } catch (IllegalArgumentException wrong) {
+            throw JsonObjectReader.invalid("field 'value_base64' is not base64");
+        }
+    }
+
+    /** Copies a value: a string as its text, bytes unchanged, any other value as compact JSON. */
+    public static void read(JsonNode value, NativeByteString target) {
+        if (value instanceof BinaryNode bytes) {
+            target.set(bytes.binaryValue());
+        } else {
+            target.set(value.isTextual() ? value.textValue() : value.toString());
+        }
+    }
+
+    /** Writes field {@code name}, or {@code name_base64} together with {@code "encoding":"base64"}. */
+    public static void field(ResultEncoder out, String name, long address, int length) {
+        named(out, name, address, length);
+        if (!out.isBinary() && !Utf8.isValid(address, length)) {
+            out.name("encoding").text("base64");
+        }
+    }
+
+    /** Writes field {@code name}, or {@code name_base64} for binary data if the output has no type for bytes. */
+    public static void named(ResultEncoder out, String name, long address, int length) {
+        if (Utf8.isValid(address, length)) {
+            out.name(name).text(address, length);
+        } else {
+            namedBytes(out, name).bytes(address, length);
+        }
+    }
+
+    /** Writes the name of a field with bytes. {@link ResultEncoder#base64} must follow. */
+    public static ResultEncoder namedBytes(ResultEncoder out, String name) {
+        return out.name(out.isBinary() ? name : name + "_base64");
+    }
+
+    /** Writes field {@code key}, or {@code key_base64} for binary data. */
+    public static void key(ResultEncoder out, long address, int length) {
+        named(out, "key", address, length);
+    }
+
+    public static void key(ResultEncoder out, NativeByteString name) {
+        try {
+            key(out, name.address(), name.length());
+        } finally {
+            Reference.reachabilityFence(name);
+        }
+    }
+
+    /** Writes a string. Binary data is written as bytes, or as {@code {"encoding":"base64","value_base64":…}}. */
+    public static void bare(ResultEncoder out, long address, int length) {
+        if (Utf8.isValid(address, length)) {
+            out.text(address, length);
+            return;
+        }
+        if (out.isBinary()) {
+            out.bytes(address, length);
+            return;
+        }
+        out.beginObject();
+        field(out, "value", address, length);
+        out.endObject();
+    }
+
+    /** Writes stored JSON as JSON, and any other value as a string. */
+    public static void natural(ResultEncoder out, long address, int length) {
+        if (Utf8.isValid(address, length) && isNatural(address, length)) {
+            out.verbatim(address, length);
+        } else {
+            bare(out, address, length);
+        }
+    }
+
+    /**
+     * Returns a stored value as a JSON document: JSON unchanged, other text as a quoted string. Binary data stays
+     * unchanged.
+     */
+    public static byte[] document(long address, int length, boolean string) {
+        byte[] stored = RawMemory.toArray(address, length);
+        if (!Utf8.isValid(address, length)
+                || (!string && beginsLikeJson(stored) && BoundedJsonParser.isDocument(stored))) {
+            return stored;
+        }
+        JsonResultEncoder quoted = new JsonResultEncoder(length + 2);
+        quoted.text(address, length);
+        return quoted.toArray();
+    }
+
+    private static boolean beginsLikeJson(byte[] text) {
+        return text.length > 0 && "{[\"tfn-0123456789".indexOf(text[0]) >= 0;
+    }
+
+    /**
+     * Whether a stored text can be written as JSON. Quoted strings cannot: strings are stored without quotes, so the
+     * quotes belong to the text. Long numbers cannot, because clients would round them.
+     */
+    private static boolean isNatural(long address, int length) {
+        if (length == 0) {
+            return false;
+        }
+        byte first = RawMemory.getByte(address);
+        byte last = RawMemory.getByte(address + length - 1);
+        return switch (first) {
+            case '{' -> last == '}' && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+            case '[' -> last == ']' && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+            case 't', 'f', 'n' -> length <= 5 && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+            default ->
+                (first == '-' || (first >= '0' && first <= '9'))
+                        && length <= EXACT_NUMBER_CHARS_MAX
+                        && last >= '0'
+                        && last <= '9'
+                        && BoundedJsonParser.isDocument(RawMemory.toArray(address, length));
+        };
+    }
+
+    /** As {@link #bare}, or null if there is no text. */
+    public static void bareOrNull(ResultEncoder out, @Nullable NativeByteString text) {
+        if (text == null) {
+            out.nullValue();
+        } else {
+            bare(out, text.address(), text.length());
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.synap.server.data.feed;
+
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.dispatch.SubscriptionHandle;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.topology.ShardMoveNotifier;
+import io.synap.server.core.topology.ShardNotServedException;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's subscription to changes. Confined to its event loop, except the methods that the feed calls. The feed limits
+ * the changes that wait here, and reads the log again for slow clients.
+ */
+final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFeedListener {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedClientSubscription.class);
+
+    /** A change or a gap. */
+    private sealed interface Item {
+        record Changed(ChangeFeedEntry change) implements Item {}
+
+        record Gap(String cursor) implements Item {}
+    }
+
+    private final ChangeFeed feed;
+    private final ChangeFeedPosition from;
+    private final boolean recovered;
+    private final ChangeFeedFilter filter;
+    private final ChangeEventCache events;
+    private final SubscriptionSink sink;
+    private final ArrayDeque<Item> waiting = new ArrayDeque<>();
+    private @Nullable ChangeFeedSubscription subscription;
+    private ShardMoveNotifier.@Nullable Watch watch;
+    private boolean closed;
+
+    /** @param recovered whether the client misses no change if it starts at this position */
+    ChangeFeedClientSubscription(
+            ChangeFeed feed,
+            ChangeFeedPosition from,
+            boolean recovered,
+            ChangeFeedFilter filter,
+            ChangeEventCache events,
+            SubscriptionSink sink) {
+        this.feed = feed;
+        this.from = from;
+        this.recovered = recovered;
+        this.filter = filter;
+        this.events = events;
+        this.sink = sink;
+        events.subscribed();
+    }
+
+    /** Ends it when one of these shards leaves, because the feed has only the changes of this group. */
+    void endWith(ShardMoveNotifier watches, long shards) {
+        watch = watches.add(shards, sink.loop(), shard -> end(ShardNotServedException.moving(shard)));
+    }
+
+    @Override
+    public void describe(ResultEncoder out) {
+        out.name("cursor").text(from.cursor());
+        out.name("recovered").flag(recovered);
+    }
+
+    @Override
+    public String cursor() {
+        return from.cursor();
+    }
+
+    @Override
+    public void resume() {
+        if (closed) {
+            return;
+        }
+        if (subscription != null) {
+            send();
+            return;
+        }
+        try {
+            subscription = feed.subscribe(from, filter, this);
+        } catch (SynapException refused) {
+            end(refused);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (watch != null) {
+            watch.cancel();
+        }
+        waiting.clear();
+        events.unsubscribed();
+        ChangeFeedSubscription open = subscription;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private void end(SynapException reason) {
+        if (!closed) {
+            close();
+            sink.end(reason);
+        }
+    }
+
+    private void send() {
+        ChangeFeedSubscription open = subscription;
+        boolean sent = false;
+        while (!waiting.isEmpty() && sink.capacity() > 0 && open != null && !closed) {
+            switch (waiting.remove()) {
+                case Item.Changed changed -> {
+                    sink.send(events.of(changed.change()));
+                    open.taken(changed.change());
+                }
+                case Item.Gap gap -> sink.send(ChangeEventCache.gap(gap.cursor()));
+            }
+            sent = true;
+        }
+        if (sent && !closed) {
+            // The feed sends only synced changes if that is required.
+            sink.flush(0);
+        }
+    }
+
+    // --- From the feed's thread ---
+
+    @Override
+    public void changes(List<ChangeFeedEntry> changes) {
+        runOnEventLoop(() -> {
+            if (!closed) {
+                changes.forEach(change -> waiting.add(new Item.Changed(change)));
+                send();
+            }
+        });
+    }
+
+    @Override
+    public void gap(String cursor) {
+        runOnEventLoop(() -> {
+            if (!closed) {
+                waiting.add(new Item.Gap(cursor));
+                send();
+            }
+        });
+    }
+
+    @Override
+    public void failed(SynapException reason) {
+        runOnEventLoop(() -> end(reason));
+    }
+
+    private void runOnEventLoop(Runnable task) {
+        try {
+            sink.loop().execute(task);
+        } catch (RejectedExecutionException gone) {
+            // The server stops, and the client is disconnected.
+            LOG.debug("an event loop takes no more changes", gone);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.protocol.memory.RawMemory;
+import java.util.Arrays;
+
+/** The receivers of messages to one channel, until a subscription to it changes. Immutable; nobody changes its arrays. */
+final class CachedChannelSubscribers {
+    private final byte[] channel;
+    private final boolean sharded;
+    private final int hash;
+    private final PatternSubscribers[] patterns;
+    private final long patternChanges;
+    private final long channelChanges;
+
+    /**
+     * @param patterns first the subscriptions to the channel by its name, then patterns in the order of their creation
+     * @param patternChanges the index's counter of changes to patterns at the time of the search
+     * @param channelChanges the index's counter of changes to channels with the same stripe
+     */
+    CachedChannelSubscribers(
+            byte[] channel,
+            boolean sharded,
+            int hash,
+            PatternSubscribers[] patterns,
+            long patternChanges,
+            long channelChanges) {
+        this.channel = channel;
+        this.sharded = sharded;
+        this.hash = hash;
+        this.patterns = patterns;
+        this.patternChanges = patternChanges;
+        this.channelChanges = channelChanges;
+    }
+
+    byte[] channel() {
+        return channel;
+    }
+
+    boolean isSharded() {
+        return sharded;
+    }
+
+    int hash() {
+        return hash;
+    }
+
+    PatternSubscribers[] patterns() {
+        return patterns;
+    }
+
+    boolean hasSubscribers() {
+        return patterns.length > 0;
+    }
+
+    long patternChanges() {
+        return patternChanges;
+    }
+
+    long channelChanges() {
+        return channelChanges;
+    }
+
+    boolean isFor(byte[] name, int nameHash, boolean amongShards) {
+        return hash == nameHash && sharded == amongShards && Arrays.equals(channel, name);
+    }
+
+    boolean isFor(long name, int length, int nameHash, boolean amongShards) {
+        return hash == nameHash && sharded == amongShards && RawMemory.same(name, length, channel);
+    }
+}

@@ -1,0 +1,94 @@
+package io.synap.server.data.queue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.NativeByteString;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.core.value.ValueJsonCodec;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts payloads of messages from JSON and to JSON. Stateless.
+ *
+ * <p>Reading: an array of integers from 0 to 255 is bytes, as in the hivellm/synap-compatible API; a string is its
+ * UTF-8; any other value is its compact JSON text; {@code payload_base64} is bytes. Writing: see {@link Form}.
+ */
+final class QueuePayloadJsonCodec {
+    enum Form {
+        /** A string, or {@code payload_base64} if the bytes are not UTF-8. */
+        TEXT,
+        /** An array of numbers. */
+        OCTETS,
+        /** Always base64. */
+        BASE64;
+
+        /** Parses the argument {@code type}. */
+        static Form of(@Nullable String type, Form defaultForm) {
+            return switch (type) {
+                case null -> defaultForm;
+                case "text" -> TEXT;
+                case "bytes" -> OCTETS;
+                case "base64" -> BASE64;
+                default -> throw JsonObjectReader.invalid("'type' must be text, bytes or base64");
+            };
+        }
+    }
+
+    private static final int OCTET_MAX = 255;
+
+    private QueuePayloadJsonCodec() {}
+
+    /** Reads the payload from the fields of a message. */
+    static void read(JsonObjectReader message, NativeByteString target) {
+        String encoded = message.textOrNull(QueueFields.PAYLOAD_BASE64);
+        if (encoded == null) {
+            read(message.any(QueueFields.PAYLOAD), target);
+            return;
+        }
+        if (message.find(QueueFields.PAYLOAD) != null) {
+            throw JsonObjectReader.invalid("'payload' and 'payload_base64' exclude each other");
+        }
+        try {
+            target.set(Base64.getDecoder().decode(encoded));
+        } catch (IllegalArgumentException malformed) {
+            throw JsonObjectReader.invalid("field 'payload_base64' is not base64");
+        }
+    }
+
+    private static void read(JsonNode value, NativeByteString target) {
+        if (!isOctets(value)) {
+            ValueJsonCodec.read(value, target);
+        } else {
+            long at = target.reserve(value.size());
+            for (JsonNode octet : value) {
+                RawMemory.putByte(at++, (byte) octet.intValue());
+            }
+        }
+    }
+
+    private static boolean isOctets(JsonNode value) {
+        if (!value.isArray()) {
+            return false;
+        }
+        for (JsonNode each : value) {
+            if (!each.isInt() || each.intValue() < 0 || each.intValue() > OCTET_MAX) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Writes the field {@code payload} or {@code payload_base64}. */
+    static void write(ResultEncoder out, long address, int length, Form form) {
+        switch (form) {
+            case OCTETS -> {
+                out.name("payload").beginArray().octets(address, length);
+                out.endArray();
+            }
+            case BASE64 -> ValueJsonCodec.namedBytes(out, "payload").bytes(address, length);
+            case TEXT -> ValueJsonCodec.named(out, "payload", address, length);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.family.OperationOutcome;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.core.value.NativeByteString;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+
+/** Writes events of the server itself to rooms. Confined to one thread, which can wait for space in the log. */
+public final class InternalRoomWriter {
+    /** The log space for an operation beside its name and its events. */
+    public static final int OVERHEAD_BYTES = 512;
+
+    private static final String SOURCE = "synap";
+
+    private final ShardAccessor access;
+    private final StreamService streams;
+    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString value = new NativeByteString();
+    private final JsonResultEncoder json = new JsonResultEncoder(256);
+
+    public InternalRoomWriter(StreamService streams) {
+        this.streams = streams;
+        this.access = streams.access();
+    }
+
+    /** Writes to rooms. */
+    public interface Writes {
+        void run() throws InterruptedException;
+    }
+
+    /** Executes the writes. It does not wait for the disk: this thread sends no replies, and readers of the rooms wait themselves. */
+    public void execute(Writes writes) throws InterruptedException {
+        access.tick();
+        try {
+            writes.run();
+        } finally {
+            access.endBatch();
+            var _ = access.takeAwaited();
+        }
+    }
+
+    /**
+     * Creates a room or changes its settings. With {@link Mode#CREATE}, an existing room stays as it is.
+     *
+     * @throws SynapException OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED
+     */
+    public void configure(byte[] room, Mode mode, Settings settings) throws InterruptedException {
+        access.awaitLogSpace(room.length + OVERHEAD_BYTES);
+        check(streams.configure(name.set(room), mode, settings));
+    }
+
+    /** Starts an event; {@link #field} and {@link #append} follow. */
+    public InternalRoomWriter begin(byte[] room, String event, Map<String, Object> data) {
+        streams.beginAppend(name.set(room), true).beginEvent();
+        json.clear();
+        json.any(data);
+        return field(StreamEventFieldFormat.EVENT, event)
+                .field(StreamEventFieldFormat.DATA, json.toArray())
+                .field(StreamEventFieldFormat.SOURCE, SOURCE);
+    }
+
+    /** Adds a field, unless the text is empty. */
+    public InternalRoomWriter field(int code, String text) {
+        return text.isEmpty() ? this : field(code, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private InternalRoomWriter field(int code, byte[] content) {
+        streams.field(code, value.set(content));
+        return this;
+    }
+
+    /** @throws SynapException as {@link #configure} */
+    public void append() throws InterruptedException {
+        access.awaitLogSpace(streams.encodedBytes() + OVERHEAD_BYTES);
+        check(streams.append(ShardAccessor.noSink()));
+    }
+
+    private static void check(OperationOutcome outcome) {
+        ErrorCode refused = outcome.rejection();
+        if (refused != null && refused != ErrorCode.ROOM_EXISTS) {
+            throw new SynapException(refused);
+        }
+    }
+}

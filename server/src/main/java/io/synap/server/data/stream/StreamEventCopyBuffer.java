@@ -1,0 +1,142 @@
+package io.synap.server.data.stream;
+
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.memory.LargeValueHandle;
+import io.synap.engine.stream.ShardStreamStore;
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.protocol.memory.NativeBuffer;
+import io.synap.server.core.node.ShardAccessor;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies of events, so that a reply can be written after the shard is unlocked. Confined to one event loop, which reuses it.
+ *
+ * <p>Adding an event cannot fail, because {@link #begin} reserves the memory: an operation may add events while it is
+ * changing the room's state.
+ */
+public final class StreamEventCopyBuffer implements OperationResultSink {
+    /** Maximum size of fields that are copied while the shard is locked; larger ones are retained instead. */
+    private static final int COPIED_BYTES_MAX = 16 * 1024;
+
+    private static final int KEPT_BYTES_MAX = 2 * 1024 * 1024;
+
+    private final ShardAccessor access;
+    private final NativeBuffer copies = new NativeBuffer(4 * 1024);
+    private final NativeBuffer large = new NativeBuffer(64);
+    private long[] offsets = new long[64];
+    private long[] millis = new long[64];
+    private long[] sequences = new long[64];
+    private long[] times = new long[64];
+    private int[] positions = new int[64];
+    private int[] lengths = new int[64];
+    private int[] counts = new int[64];
+    private @Nullable LargeValueHandle[] larges = new LargeValueHandle[64];
+    private @Nullable ShardStreamStore space;
+    private int count;
+    private int used;
+
+    /** @param access converts the times of events to wall clock time */
+    public StreamEventCopyBuffer(ShardAccessor access) {
+        this.access = access;
+    }
+
+    /**
+     * Clears the batch and reserves memory.
+     *
+     * @param from of the room's shard
+     * @param eventsMax maximum number of events
+     * @param bytesMax size after which no more events are added
+     */
+    public void begin(ShardStreamStore from, int eventsMax, long bytesMax) {
+        clear();
+        space = from;
+        // The last event may exceed the maximum.
+        copies.ensure(Math.addExact(bytesMax, COPIED_BYTES_MAX), 0);
+        if (eventsMax > offsets.length) {
+            offsets = new long[eventsMax];
+            millis = new long[eventsMax];
+            sequences = new long[eventsMax];
+            times = new long[eventsMax];
+            positions = new int[eventsMax];
+            lengths = new int[eventsMax];
+            counts = new int[eventsMax];
+            larges = new LargeValueHandle[eventsMax];
+        }
+    }
+
+    /** Adds an event while the shard is locked. */
+    @Override
+    public void value(long event) {
+        int length = StoredStreamEvent.fieldsLength(event);
+        offsets[count] = StoredStreamEvent.offset(event);
+        millis[count] = StoredStreamEvent.idMillis(event);
+        sequences[count] = StoredStreamEvent.idNumber(event);
+        times[count] = access.toWall(StoredStreamEvent.time(event));
+        counts[count] = StoredStreamEvent.fieldCount(event);
+        lengths[count] = length;
+        positions[count] = used;
+        ShardStreamStore from = space;
+        if (StoredStreamEvent.isLarge(event) && from != null) {
+            larges[count] = from.retainLarge(event);
+        } else {
+            StoredStreamEvent.copyFields(event, copies.address() + used);
+            used += length;
+        }
+        count++;
+    }
+
+    public int count() {
+        return count;
+    }
+
+    public long offset(int index) {
+        return offsets[index];
+    }
+
+    public long millis(int index) {
+        return millis[index];
+    }
+
+    public long sequence(int index) {
+        return sequences[index];
+    }
+
+    /** When the event was appended, milliseconds since 1970. */
+    public long time(int index) {
+        return times[index];
+    }
+
+    public int fieldCount(int index) {
+        return counts[index];
+    }
+
+    /** The address of the event's contiguous fields, valid until the next call. */
+    public long fields(int index) {
+        LargeValueHandle pieces = larges[index];
+        if (pieces == null) {
+            return copies.address() + positions[index];
+        }
+        long target = large.ensure(lengths[index], 0);
+        pieces.copy(0, lengths[index], target);
+        return target;
+    }
+
+    public int fieldsLength(int index) {
+        return lengths[index];
+    }
+
+    public void clear() {
+        for (int i = 0; i < count; i++) {
+            LargeValueHandle pieces = larges[i];
+            if (pieces != null) {
+                pieces.close();
+            }
+        }
+        Arrays.fill(larges, 0, count, null);
+        count = 0;
+        used = 0;
+        copies.shrinkTo(KEPT_BYTES_MAX);
+        large.shrinkTo(KEPT_BYTES_MAX);
+    }
+}

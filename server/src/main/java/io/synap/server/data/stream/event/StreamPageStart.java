@@ -1,0 +1,158 @@
+package io.synap.server.data.stream.event;
+
+import io.synap.engine.stream.StoredStreamEvent;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.JsonObjectReader;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Where a page of a room's events begins. Immutable. The caller locks the room's shard. */
+public interface StreamPageStart {
+    String FORMS = "first, last, an offset, a stream id or a time";
+
+    /** The offset of the first event to read forwards, or of the next event if there is none. */
+    long forwards(StreamRoom room);
+
+    /** The offset of the first event to read backwards. */
+    long backwards(StreamRoom room);
+
+    /** Converts a wall clock time, if this is one, to the time of the node. */
+    default StreamPageStart by(ShardAccessor access) {
+        return this;
+    }
+
+    /** The oldest event. */
+    StreamPageStart FIRST = new StreamPageStart() {
+        @Override
+        public long forwards(StreamRoom room) {
+            return room.firstOffset();
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            return room.firstOffset();
+        }
+    };
+
+    /** The newest event. */
+    StreamPageStart LAST = new StreamPageStart() {
+        @Override
+        public long forwards(StreamRoom room) {
+            long last = room.lastEvent();
+            return last == 0 ? room.nextOffset() : StoredStreamEvent.offset(last);
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            return room.nextOffset() - 1;
+        }
+    };
+
+    /** An offset; one after the room's end gives OFFSET_OUT_OF_RANGE. */
+    record Offset(long offset) implements StreamPageStart {
+        @Override
+        public long forwards(StreamRoom room) {
+            if (offset < 0 || offset > room.nextOffset()) {
+                throw new SynapException(
+                        ErrorCode.OFFSET_OUT_OF_RANGE,
+                        "offset " + offset + " is out of range: the next one is " + room.nextOffset());
+            }
+            return offset;
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            return forwards(room);
+        }
+    }
+
+    /** An offset; one after the room's end stands for the end. */
+    record OffsetOrEnd(long offset) implements StreamPageStart {
+        @Override
+        public long forwards(StreamRoom room) {
+            return new Offset(Math.min(offset, room.nextOffset())).forwards(room);
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            return forwards(room);
+        }
+    }
+
+    /** A stream id, or if no event has it, the next one in reading direction. */
+    record Id(long millis, long sequence) implements StreamPageStart {
+        @Override
+        public long forwards(StreamRoom room) {
+            long offset = room.ceilingOfId(millis, sequence);
+            return offset < 0 ? room.nextOffset() : offset;
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            return room.floorOfId(millis, sequence);
+        }
+    }
+
+    /** A time in milliseconds since 1970: the next event in reading direction that was appended at this time or after it. */
+    record Time(long millis) implements StreamPageStart {
+        @Override
+        public StreamPageStart by(ShardAccessor access) {
+            return new Time(access.ofWall(millis));
+        }
+
+        @Override
+        public long forwards(StreamRoom room) {
+            long offset = room.ceilingOfTime(millis);
+            return offset < 0 ? room.nextOffset() : offset;
+        }
+
+        @Override
+        public long backwards(StreamRoom room) {
+            long later = room.ceilingOfTime(millis + 1);
+            return later < 0 ? room.nextOffset() - 1 : later - 1;
+        }
+    }
+
+    /**
+     * Parses a start.
+     *
+     * @param text null for the first event, or for the last one if {@code back} is true
+     * @throws SynapException INVALID_ARGUMENT
+     */
+    static StreamPageStart parse(@Nullable String text, boolean back) {
+        if (text == null || text.isEmpty()) {
+            return back ? LAST : FIRST;
+        }
+        if (text.equals("first")) {
+            return FIRST;
+        }
+        if (text.equals("last")) {
+            return LAST;
+        }
+        try {
+            Matcher id = Patterns.ID.matcher(text);
+            if (id.matches()) {
+                return new Id(Long.parseUnsignedLong(id.group(1)), Long.parseUnsignedLong(id.group(2)));
+            }
+            if (Patterns.NUMBER.matcher(text).matches()) {
+                return new Offset(Long.parseLong(text));
+            }
+            return new Time(Instant.parse(text).toEpochMilli());
+        } catch (NumberFormatException | DateTimeParseException | ArithmeticException wrong) {
+            throw JsonObjectReader.invalid("'" + JsonObjectReader.shorten(text) + "' must be " + FORMS);
+        }
+    }
+
+    final class Patterns {
+        private static final Pattern ID = Pattern.compile("(\\d+)-(\\d+)");
+        private static final Pattern NUMBER = Pattern.compile("-?\\d+");
+
+        private Patterns() {}
+    }
+}

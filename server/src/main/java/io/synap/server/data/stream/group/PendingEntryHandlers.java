@@ -1,0 +1,214 @@
+package io.synap.server.data.stream.group;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.retry.RedriveJob;
+import io.synap.engine.stream.GroupConsumer;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
+import io.synap.server.core.command.DeliveryFields;
+import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.ListPagination;
+import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.RequestParameters;
+import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.data.completion.RedriveStartListener;
+import io.synap.server.data.stream.SharedGroupDescriptors;
+import io.synap.server.data.stream.StreamDeadLetterService;
+import io.synap.server.data.stream.StreamDescriptors;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the commands on a shared group's pending events and its dead letters. Confined to one event loop. */
+public final class PendingEntryHandlers {
+    /** Items that are copied while the shard stays locked. */
+    private static final int SLICE = 64;
+
+    private final SharedGroupServiceAdapter store;
+    private final StreamDeadLetterService deadLetters;
+    private final RedriveStartListener redrives;
+
+    public PendingEntryHandlers(SharedGroupServiceAdapter store, RedriveStartListener redrives) {
+        this.store = store;
+        this.deadLetters = store.commands().deadLetters();
+        this.redrives = redrives;
+    }
+
+    public void register(CommandRegistry registry) {
+        registry.add(SharedGroupDescriptors.PENDING_COMMAND, call -> list(call, false))
+                .add(SharedGroupDescriptors.DEAD, call -> list(call, true))
+                .add(SharedGroupDescriptors.DEADGET, this::deadLetter)
+                .add(SharedGroupDescriptors.REDRIVE, this::redrive)
+                .add(SharedGroupDescriptors.REDRIVE_STATE, this::redriveState)
+                .add(SharedGroupDescriptors.REDRIVE_STOP, this::stopRedrive)
+                .add(SharedGroupDescriptors.PURGE, this::purge);
+    }
+
+    private void list(CommandCall call, boolean dead) {
+        store.shared(call);
+        RequestParameters arguments = call.arguments();
+        int limit = store.rooms.limit(arguments);
+        String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
+        String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
+        long next = "".equals(cursor) ? 0 : ListPagination.position(cursor);
+        List<PendingEntryInfo> found = new ArrayList<>();
+        while (next >= 0 && found.size() < limit) {
+            long from = next;
+            int most = Math.min(SLICE, limit - found.size());
+            next = store.with(group -> visit(group, dead, consumer, from, most, found));
+        }
+        ResultEncoder out = ListPagination.begin(call);
+        found.forEach(each -> each.write(out));
+        ListPagination.end(out, limit, next < 0 ? null : Long.toString(next));
+    }
+
+    /** Copies items from an offset on; returns the offset of the next one, or -1 after the last. */
+    private long visit(
+            SharedConsumerGroup group,
+            boolean dead,
+            @Nullable String consumer,
+            long from,
+            int most,
+            List<PendingEntryInfo> target) {
+        SharedConsumerGroup.PendingVisitor visitor = pending -> target.add(snapshot(group, pending));
+        if (dead) {
+            return group.visitDead(from, most, visitor);
+        }
+        GroupConsumer only = null;
+        if (consumer != null) {
+            store.consumer.set(consumer);
+            only = group.consumer(store.consumer.address(), store.consumer.length());
+            if (only == null) {
+                throw new SynapException(ErrorCode.CONSUMER_NOT_FOUND);
+            }
+        }
+        return group.visitPending(only, from, most, visitor);
+    }
+
+    private PendingEntryInfo snapshot(SharedConsumerGroup group, long pending) {
+        return PendingEntryInfo.of(group, pending, store.commands().access());
+    }
+
+    private void deadLetter(CommandCall call) {
+        store.shared(call);
+        long offset = call.number(2, StreamDescriptors.OFFSET.name());
+        PendingEntryInfo found = store.with(group -> {
+            long pending = group.dead(offset);
+            return pending == 0 ? null : snapshot(group, pending);
+        });
+        if (found == null) {
+            throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
+        }
+        found.write(call.out());
+    }
+
+    private void redrive(CommandCall call) {
+        store.shared(call);
+        JsonObjectReader fields = call.payload();
+        if (fields.has(SharedGroupDescriptors.OFFSETS)) {
+            List<Long> offsets = offsets(fields);
+            store.requireLogCapacity(16L * offsets.size());
+            List<String> names = offsets.stream().map(String::valueOf).toList();
+            OperationOutcome outcome =
+                    deadLetters.redrive(store.room(), store.group, new Selection.Offsets(offsets), 0, 0);
+            OperationOutcomes.writeItems(call.out(), "offset", names, OperationOutcomes.checked(outcome));
+            return;
+        }
+        if (fields.flag(SharedGroupDescriptors.RESUME)) {
+            control(RedriveAction.RESUME);
+            writeState(call.out());
+            return;
+        }
+        long limit = fields.integer(DeliveryFields.REDRIVE_LIMIT, 0);
+        long rate = fields.integer(DeliveryFields.RATE_PER_SECOND, 0);
+        if (limit < 0 || rate < 0 || rate > Integer.MAX_VALUE) {
+            throw JsonObjectReader.invalid("'limit' and 'rate_per_second' must not be negative");
+        }
+        OperationRequester by = call.checkedRequester();
+        store.requireLogCapacity(1024);
+        OperationOutcomes.checked(deadLetters.redrive(store.room(), store.group, matching(fields), limit, (int) rate));
+        redrives.started(by, Bytes.of(store.room()), Bytes.of(store.group));
+        writeState(call.out());
+    }
+
+    private void control(RedriveAction action) {
+        store.requireLogCapacity(16);
+        OperationOutcomes.checked(deadLetters.control(store.room(), store.group, action));
+    }
+
+    private List<Long> offsets(JsonObjectReader fields) {
+        List<Long> offsets = new ArrayList<>();
+        for (JsonNode each : fields.array(SharedGroupDescriptors.OFFSETS, store.rooms.batchMax())) {
+            if (!each.isIntegralNumber() || !each.canConvertToLong()) {
+                throw JsonObjectReader.invalid("field 'offsets' must hold integers");
+            }
+            offsets.add(each.longValue());
+        }
+        if (offsets.isEmpty()) {
+            throw JsonObjectReader.invalid("field 'offsets' is empty");
+        }
+        return offsets;
+    }
+
+    private Selection.Matching matching(JsonObjectReader fields) {
+        String text = fields.textOrNull(DeliveryFields.REASON);
+        DeathReason reason = text == null ? null : DeathReason.ofText(text);
+        if (text != null && reason == null) {
+            throw JsonObjectReader.invalid("'reason' must be rejected, expired, max_deliveries or max_length");
+        }
+        String error = fields.textOrNull(DeliveryFields.ERROR_FILTER);
+        return new Selection.Matching(
+                reason == null ? 0 : reason.code(),
+                Bytes.of((error == null ? "" : error).getBytes(StandardCharsets.UTF_8)),
+                time(fields, DeliveryFields.DIED_FROM_MS.name()),
+                time(fields, DeliveryFields.DIED_BEFORE_MS.name()));
+    }
+
+    private long time(JsonObjectReader fields, String name) {
+        long time = fields.integer(name, 0);
+        return time <= 0 ? time : store.commands().access().ofWall(time);
+    }
+
+    private void redriveState(CommandCall call) {
+        store.shared(call);
+        writeState(call.out());
+    }
+
+    private void writeState(ResultEncoder out) {
+        store.with(group -> {
+            RedriveJob job = group.redrive();
+            out.beginObject().name("active").flag(job != null && job.isActive());
+            out.name("halted").flag(job != null && job.isPaused());
+            out.name("redriven").number(job == null ? 0 : job.redriven());
+            out.name("died_again").number(job == null ? 0 : job.diedAgain()).endObject();
+            return true;
+        });
+    }
+
+    private void stopRedrive(CommandCall call) {
+        store.shared(call);
+        control(RedriveAction.CANCEL);
+        call.out().beginObject().name("success").flag(true).endObject();
+    }
+
+    private void purge(CommandCall call) {
+        store.shared(call);
+        JsonObjectReader fields = call.payload();
+        store.requireLogCapacity(1024);
+        Selection selection =
+                fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
+        OperationOutcome outcome = OperationOutcomes.checked(deadLetters.purge(store.room(), store.group, selection));
+        call.out().beginObject().name("purged").number(outcome.number()).endObject();
+    }
+}

@@ -1,0 +1,151 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.alerting.notification.NotificationSettings;
+import io.synap.extension.redaction.RedactionSettings;
+import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.settings.AiSettings;
+import io.synap.extension.settings.PublicLinkSettings;
+import io.synap.jobs.JobSettings;
+import io.synap.logs.store.AnalysisRetention;
+import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogIndexSettings;
+import io.synap.logs.store.SemanticSearchSettings;
+import io.synap.monitoring.ApiMonitorSettings;
+import io.synap.monitoring.replay.HttpReplaySettings;
+import io.synap.monitoring.window.RollupSettings;
+import io.synap.server.config.AiConfig;
+import io.synap.server.config.JobsConfig;
+import io.synap.server.config.LogsConfig;
+import io.synap.server.config.MonitorConfig;
+import io.synap.server.config.ReplayConfig;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.config.WindowsConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Converts the server's configuration to the settings of the extensions. Stateless. */
+public final class ExtensionConfigMapper {
+    private ExtensionConfigMapper() {}
+
+    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    public static List<Object> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+        return List.of(
+                logs(all, roomsBytesMax, data),
+                notifications(all.logs()),
+                monitor(all.monitor()),
+                replay(all.replay(), roomsBytesMax),
+                jobs(all.jobs()));
+    }
+
+    /**
+     * The settings of log analysis.
+     *
+     * @param roomsBytesMax the memory for rooms; 0 for no limit
+     */
+    public static LogAnalysisSettings logs(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+        LogsConfig config = all.logs();
+        return new LogAnalysisSettings(
+                config.workerThreads(),
+                new SemanticSearchSettings(
+                        config.modelFolder().orElse(""),
+                        Math.min(config.vectorBytesMax(), config.heapBytes() / 3),
+                        config.knowledgeEntriesMax()),
+                redaction(config),
+                ai(config.ai(), System.getenv()),
+                Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
+                config.heapBytes(),
+                new LogIndexSettings(
+                        data.map(folder -> folder.resolve("log-index")),
+                        config.indexFreeBytesMin(),
+                        Duration.ofMillis(config.searchTimeoutMillis())),
+                Duration.ofDays(config.retentionDays()),
+                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),
+                config.backlogBytesMax(),
+                config.requestBytesMax(),
+                config.uploadBytesMax(),
+                new AnalysisRetention(
+                        config.analysesMax(),
+                        Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
+                new PublicLinkSettings(publicUrl(all), config.sharing(), Duration.ofDays(config.shareDaysMax())),
+                config.scanCommand().orElse(""),
+                config.scanIcap().orElse(""),
+                config.listenHost(),
+                config.allowedPorts(),
+                config.allowedFolders().stream().map(Path::of).toList(),
+                config.commands(),
+                config.allowedHosts(),
+                all.monitor().retentionBytes());
+    }
+
+    public static RedactionSettings redaction(LogsConfig config) {
+        return TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns());
+    }
+
+    /** Without a trailing slash; empty if it is not set. */
+    public static String publicUrl(SynapConfig all) {
+        return all.http().publicUrl().orElse("").replaceFirst("/$", "");
+    }
+
+    public static AiSettings ai(AiConfig config, Map<String, String> environment) {
+        return new AiSettings(
+                config.resolveProviders(environment),
+                config.defaultProviders(),
+                config.specialAddresses(),
+                Duration.ofMillis(config.timeoutMillis()),
+                config.attempts(),
+                Duration.ofMillis(config.retryDelayMillis()),
+                config.breakerFailures(),
+                Duration.ofSeconds(config.breakerSeconds()),
+                Duration.ofSeconds(config.cacheSeconds()),
+                config.cacheEntriesMax(),
+                config.cacheBytesMax());
+    }
+
+    private static NotificationSettings notifications(LogsConfig config) {
+        return new NotificationSettings(
+                config.webhookHosts(),
+                config.mailRecipients(),
+                config.smtpHost().isPresent());
+    }
+
+    private static ApiMonitorSettings monitor(MonitorConfig config) {
+        return new ApiMonitorSettings(
+                config.paths(),
+                config.project(),
+                config.geoHeader().orElse("").toLowerCase(Locale.ROOT),
+                config.geoFile().orElse(""),
+                rollups(config.windows()));
+    }
+
+    private static RollupSettings rollups(WindowsConfig config) {
+        return new RollupSettings(
+                Duration.ofMinutes(config.graceMinutes()),
+                config.endpointsMax(),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.minuteDays()), config.minuteBytes()),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.hourDays()), config.hourBytes()),
+                new RollupSettings.WindowRetention(Duration.ofDays(config.dayDays()), config.dayBytes()));
+    }
+
+    /** @param roomsBytesMax the memory for rooms; 0 for no limit */
+    private static HttpReplaySettings replay(ReplayConfig config, long roomsBytesMax) {
+        return new HttpReplaySettings(
+                config.allowedHosts(),
+                config.blockedPaths(),
+                Duration.ofMillis(config.timeoutMillis()),
+                config.concurrentMax(),
+                config.redaction().equals("personal"),
+                (int) config.bodyBytesMax(),
+                config.snapshotsPerSecond(),
+                Duration.ofHours(config.retentionHours()),
+                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 8));
+    }
+
+    private static JobSettings jobs(JobsConfig config) {
+        return new JobSettings(
+                config.webhookHosts(), config.waitingMax(), config.historyMax(), config.defaultsPaused());
+    }
+}

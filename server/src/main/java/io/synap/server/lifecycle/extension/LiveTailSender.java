@@ -1,0 +1,214 @@
+package io.synap.server.lifecycle.extension;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.logs.query.loki.LokiApi;
+import io.synap.logs.query.loki.LokiTailRequest;
+import io.synap.logs.query.tail.LiveTailCursor;
+import io.synap.logs.query.tail.LiveTailService;
+import io.synap.logs.query.tail.LiveTailSubscription;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionHandle;
+import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.ResultEncoder;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sends the updates of a {@link LiveTailSubscription} as fast as its client receives them. Confined to its event loop. */
+final class LiveTailSender implements SubscriptionHandle {
+    /**
+     * @param recovered whether the project still has all records after the client's cursor
+     * @param loki the request of a client of Loki; null for other clients
+     * @param isAlone false among the tails of several projects, whose events have no cursors
+     */
+    record Start(
+            String project,
+            ObjectNode filters,
+            LiveTailCursor cursor,
+            boolean recovered,
+            @Nullable LokiTailRequest loki,
+            boolean isAlone) {}
+
+    /** A message of Loki's tail, with several entries. Loki has no form for a gap but that of dropped entries. */
+    private static final class LokiTailEvent extends SubscriptionEvent {
+        private static final int BYTES_MAX = 64 << 10;
+
+        private final LokiTailRequest request;
+        private final List<byte[]> streams = new ArrayList<>();
+        private boolean hasGap;
+
+        /** Takes the first updates. */
+        LokiTailEvent(LokiTailRequest request, ArrayDeque<LiveTailSubscription.Update> waiting) {
+            super("entries", null);
+            this.request = request;
+            for (int bytes = 0; bytes < BYTES_MAX && !waiting.isEmpty(); ) {
+                byte[] json = waiting.remove().json();
+                if (json == null) {
+                    hasGap = true;
+                } else {
+                    streams.add(json);
+                    bytes += json.length;
+                }
+            }
+        }
+
+        @Override
+        protected void members(ResultEncoder out) {
+            if (request.categorizes()) {
+                out.name("encodingFlags").beginArray().text(LokiApi.CATEGORIZE).endArray();
+            }
+            out.name("streams").beginArray();
+            streams.forEach(out::verbatim);
+            out.endArray();
+            if (hasGap) {
+                out.name("dropped_entries").beginArray().beginObject();
+                out.name("labels").beginObject().endObject();
+                out.name("timestamp")
+                        .text(System.currentTimeMillis() + "000000")
+                        .endObject()
+                        .endArray();
+            }
+        }
+    }
+
+    /** {@code log-update}: {@code {record}}; or {@code gap}. */
+    private static final class Event extends SubscriptionEvent {
+        private final LiveTailSubscription.Update update;
+
+        private final String project;
+
+        Event(LiveTailSubscription.Update update, Start start) {
+            super(
+                    update.json() == null ? "gap" : "log-update",
+                    start.isAlone() ? update.cursor().text() : null);
+            this.project = start.project();
+            this.update = update;
+        }
+
+        @Override
+        public int credit() {
+            return update.json() == null ? 0 : 1;
+        }
+
+        @Override
+        protected void members(ResultEncoder out) {
+            byte[] json = update.json();
+            if (json != null) {
+                out.name("record").verbatim(json);
+            } else if (cursor() == null) {
+                out.name("project").text(project);
+            }
+        }
+    }
+
+    private final SubscriptionSink sink;
+    private final ShardAccessor access;
+    private final Start start;
+    private final LiveTailSubscription tail;
+    private final ArrayDeque<LiveTailSubscription.Update> waiting = new ArrayDeque<>();
+    private boolean asked;
+    private boolean closed;
+
+    LiveTailSender(LiveTailService tails, SubscriptionSink sink, ShardAccessor access, Start start) {
+        this.sink = sink;
+        this.access = access;
+        this.start = start;
+        LokiTailRequest loki = start.loki();
+        Supplier<LiveTailSubscription.RecordFormat> form =
+                () -> loki == null ? LiveTailSubscription.RecordFormat.RECORDS : loki.form();
+        this.tail = tails.open(start.project(), start.filters(), start.cursor(), form, new Listener(sink.loop()));
+    }
+
+    @Override
+    public void describe(ResultEncoder out) {
+        out.name("project").text(start.project()).name("cursor").text(cursor());
+        out.name("recovered").flag(start.recovered());
+        if (start.loki() != null) {
+            // Its clients expect this in every message.
+            out.name("streams").beginArray().endArray();
+        }
+    }
+
+    @Override
+    public String cursor() {
+        return start.cursor().text();
+    }
+
+    @Override
+    public void resume() {
+        int before = waiting.size();
+        // Without capacity, the sink calls this method again when it has some.
+        while (!waiting.isEmpty() && sink.capacity() > 0) {
+            LokiTailRequest loki = start.loki();
+            sink.send(loki == null ? new Event(waiting.remove(), start) : new LokiTailEvent(loki, waiting));
+        }
+        if (waiting.size() < before) {
+            // The tail reads only what is durable.
+            sink.flush(0);
+        }
+        // The first update can have any size, so it must not wait here.
+        if (waiting.isEmpty() && !asked && !closed && sink.capacity() > 0) {
+            asked = true;
+            tail.next();
+        }
+    }
+
+    private void end(SynapException reason) {
+        close();
+        try {
+            access.ensureServed(1L << ExtensionHost.SHARD);
+        } catch (SynapException moved) {
+            sink.end(moved);
+            return;
+        }
+        sink.end(reason);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        waiting.clear();
+        tail.close();
+    }
+
+    /** Hands over from the thread of the tails to the event loop. */
+    private final class Listener implements LiveTailSubscription.Listener {
+        private final Executor loop;
+
+        Listener(Executor loop) {
+            this.loop = loop;
+        }
+
+        @Override
+        public void updates(List<LiveTailSubscription.Update> updates) {
+            onLoop(() -> {
+                asked = false;
+                waiting.addAll(updates);
+                resume();
+            });
+        }
+
+        @Override
+        public void ended(SynapException reason) {
+            onLoop(() -> end(reason));
+        }
+
+        private void onLoop(Runnable step) {
+            try {
+                loop.execute(() -> {
+                    if (!closed) {
+                        step.run();
+                    }
+                });
+            } catch (RejectedExecutionException stopped) {
+                tail.close();
+            }
+        }
+    }
+}

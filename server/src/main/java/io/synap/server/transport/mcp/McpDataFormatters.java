@@ -1,0 +1,148 @@
+package io.synap.server.transport.mcp;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.extension.tokenbudget.OutputDetailLevel;
+import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Shows the results of commands on keys, queues and rooms within the budget of a tier. Stateless. */
+final class McpDataFormatters {
+    private static final int LINK_TOKENS_MAX = 150;
+
+    /** The fields of a key, queue, message, room or event in the tier {@code minimal}. */
+    private static final Set<String> MINIMAL =
+            Set.of(("key version ttl_ms depth ready in_flight dead_letters message_id receipt state delivery_count"
+                            + " payload_length preview preview_base64 room length offset event data data_base64 fields"
+                            + " redelivered queue internal")
+                    .split(" ", -1));
+
+    /** The fields only in the tier {@code full}. */
+    private static final Set<String> DETAILS =
+            Set.of(("id stream_id epoch last_stream_id entries_added retry_count max_retries deliveries_total history"
+                            + " ready_by_priority settings retention compaction")
+                    .split(" ", -1));
+
+    private McpDataFormatters() {}
+
+    /** The result of a write. */
+    static ObjectNode outcome(JsonNode result, McpToolInput input) {
+        String link = link(input);
+        ObjectNode own = ((ObjectNode) result).without("success");
+        return input.fitToBudget(own, input.tier().tokensMax() - 2 * LINK_TOKENS_MAX)
+                .put("link", link);
+    }
+
+    static ObjectNode stats(JsonNode result, McpToolInput input) {
+        return outcome(selected(result, input.tier()), input);
+    }
+
+    static ObjectNode key(JsonNode result, McpToolInput input) {
+        if (result.isNull()) {
+            throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key; key_list shows the names");
+        }
+        return value(result, "value", input, "Repeat the call with");
+    }
+
+    /** A delivery always shows its receipt. Its message stays in the queue until the model acknowledges it. */
+    static ObjectNode delivery(JsonNode result, McpToolInput input) {
+        JsonNode message = result.path("messages").path(0);
+        return message.isMissingNode()
+                ? outcome(
+                        JsonNodeFactory.instance
+                                .objectNode()
+                                .putNull("message_id")
+                                .put("note", "No message is ready."),
+                        input)
+                : value(message, "payload", input, "Before queue_ack, call queue_get_message with this message_id and");
+    }
+
+    /** One thing with a value, which gets at least a third of the budget. */
+    static ObjectNode value(JsonNode result, String field, McpToolInput input, String more) {
+        McpValueChunk part = new McpValueChunk((ObjectNode) result, field, input);
+        ObjectNode around =
+                input.fitToBudget(selected(result, input.tier()), input.tier().tokensMax() / 2);
+        return part.addTo(around.put("link", link(input)), input.tier(), more);
+    }
+
+    /**
+     * A page of a list. A cursor would skip the rows that do not fit, so the page has none then.
+     *
+     * @param cursor of the next page
+     */
+    static ObjectNode list(String name, JsonNode rows, JsonNode cursor, McpToolInput input) {
+        TokenBudget portion = page(name, rows, cursor.asText(), input);
+        ObjectNode json = portion.json();
+        if (!portion.isWhole()) {
+            return json.put(
+                    "more",
+                    "Repeat the call with limit " + portion.rows() + " to get a cursor, or with a higher tier.");
+        }
+        return cursor.isTextual()
+                ? json.put("cursor", cursor.asText()).put("more", "Repeat the call with this cursor for the rest.")
+                : json;
+    }
+
+    /** A page of queue names. An internal queue is an object with that mark. */
+    static ObjectNode queues(JsonNode result, McpToolInput input) {
+        Set<JsonNode> internal = result.path("internal").valueStream().collect(Collectors.toSet());
+        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+        for (JsonNode name : result.path("queues")) {
+            rows.add(
+                    internal.contains(name)
+                            ? rows.objectNode().put("internal", true).set("queue", name)
+                            : name);
+        }
+        return list("queues", rows, result.path("cursor"), input);
+    }
+
+    /** A page of events. The next one starts at the first event that is not shown. */
+    static ObjectNode events(JsonNode result, McpToolInput input) {
+        TokenBudget portion = page("events", result.path("data"), "", input);
+        if (portion.isWhole() && !result.at("/metadata/more").asBoolean()) {
+            return portion.json();
+        }
+        String next = result.at(portion.isWhole() ? "/metadata/next_offset" : "/data/" + portion.rows() + "/offset")
+                .asText();
+        return portion.json()
+                .put("next_from", next)
+                .put("more", "Repeat the call with from " + next + " for the rest.");
+    }
+
+    private static TokenBudget page(String name, JsonNode rows, String cursor, McpToolInput input) {
+        ObjectNode result = JsonNodeFactory.instance.objectNode();
+        // An object with an encoding is a binary name.
+        result.putArray(name)
+                .addAll(rows.valueStream()
+                        .map(row -> row.isObject() && !row.has("encoding") ? selected(row, input.tier()) : row)
+                        .toList());
+        String link = input.arguments().has("queue") || input.arguments().has("room") ? link(input) : input.link(name);
+        // This cursor only keeps space for what the caller adds.
+        TokenBudget portion = TokenBudget.ofPage(result, input.tier(), cursor + " " + link + " " + Long.MAX_VALUE);
+        portion.json().remove(List.of("cursor", "more")).put("link", link);
+        return portion;
+    }
+
+    private static ObjectNode selected(JsonNode thing, OutputDetailLevel tier) {
+        ObjectNode all = (ObjectNode) thing;
+        return switch (tier) {
+            case MINIMAL -> all.retain(MINIMAL);
+            case STANDARD -> all.remove(DETAILS);
+            case FULL -> all;
+        };
+    }
+
+    /** The link to the key, the queue or the room in the arguments; to their list if the name is too long for the budget. */
+    private static String link(McpToolInput input) {
+        String kind = input.arguments().has("room") ? "room" : input.arguments().has("queue") ? "queue" : "key";
+        String link = input.link(kind + "s", "name", input.text(kind));
+        return LlmTokenEstimator.count(link) <= LINK_TOKENS_MAX ? link : input.link(kind + "s");
+    }
+}

@@ -1,0 +1,166 @@
+package io.synap.server.transport.resp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.DuplexChannel;
+import io.synap.server.transport.resp.codec.ReplyPart;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.PendingOutputQueue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The output of one connection in order: replies and published messages. Some of it may be held until a log position is
+ * synced. Confined to the connection's event loop.
+ */
+final class RespConnectionOutput {
+    private static final ChannelFutureListener END_OUTPUT = RespConnectionOutput::endOutput;
+
+    private final RespEventLoop loop;
+    private final ChannelHandlerContext context;
+    private final RespClientState client;
+    private @Nullable PendingOutputQueue held;
+    private boolean unflushed;
+
+    RespConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
+        this.loop = loop;
+        this.context = context;
+        this.client = client;
+    }
+
+    @Nullable
+    PendingOutputQueue held() {
+        return held;
+    }
+
+    /**
+     * Takes the content of a reply. Returns false if it was written. If true, it is held after earlier output until the
+     * log position is synced, and {@link #drain} may write it.
+     */
+    boolean deliver(RespReplyEncoder reply, long awaited) {
+        if (held == null && awaited == 0) {
+            ByteBuf only = reply.takeOnly();
+            if (only != null) {
+                write(only);
+                return false;
+            }
+            if (reply.bytes() == 0) {
+                return false;
+            }
+        }
+        List<ReplyPart> parts = reply.take();
+        if (parts.isEmpty()) {
+            return false;
+        }
+        hold(parts, awaited);
+        return true;
+    }
+
+    /** Takes messages, to be sent after all earlier output. The buffer belongs to this object from then on. */
+    void push(ByteBuf messages) {
+        if (held == null) {
+            write(messages);
+        } else {
+            hold(List.of(new ReplyPart.Text(messages)), 0);
+        }
+    }
+
+    /** As {@link #push}, for an error that answers no command. */
+    void error(String line) {
+        push(ByteBufUtil.writeAscii(context.alloc(), "-" + line + "\r\n"));
+    }
+
+    private void hold(List<ReplyPart> parts, long position) {
+        PendingOutputQueue output = held;
+        if (output == null) {
+            output = new PendingOutputQueue();
+            held = output;
+        }
+        output.add(parts, position);
+    }
+
+    private void write(ByteBuf only) {
+        ByteBuf ready = ConnectionBufferAccounting.forSocket(only, context.channel());
+        sent(ready.readableBytes());
+        var _ = context.write(ready, context.voidPromise());
+        unflushed = true;
+    }
+
+    private void sent(long bytes) {
+        client.sent(bytes);
+        loop.metrics().sent(bytes);
+        loop.counts().sentBytes += bytes;
+    }
+
+    boolean isUnflushed() {
+        return unflushed;
+    }
+
+    /** Flushes written output to the socket; returns whether there was any. */
+    boolean flush() {
+        boolean wrote = unflushed;
+        if (wrote) {
+            unflushed = false;
+            context.flush();
+        }
+        return wrote;
+    }
+
+    /** Writes held output that may be sent; returns whether nothing is held any more. */
+    boolean drain() {
+        PendingOutputQueue output = held;
+        if (output == null) {
+            return false;
+        }
+        sent(output.drain(context, loop.node().synced()));
+        unflushed = true;
+        if (output.isEmpty()) {
+            held = null;
+        }
+        return held == null;
+    }
+
+    long heldBytes() {
+        return held == null ? 0 : held.bytes();
+    }
+
+    /** Whether the limit of held output is reached, so that requests must wait. */
+    boolean isFull() {
+        PendingOutputQueue output = held;
+        return output != null
+                && (output.count() > loop.settings().heldBatchesMax()
+                        || output.bytes() > loop.settings().heldBytesMax());
+    }
+
+    /**
+     * Closes the connection once everything written is sent.
+     *
+     * @param onlyOutput whether to close only this side, because the client may still be sending
+     */
+    void closeWhenSent(boolean onlyOutput) {
+        unflushed = false;
+        context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(onlyOutput ? END_OUTPUT : ChannelFutureListener.CLOSE);
+    }
+
+    private static void endOutput(ChannelFuture sent) {
+        if (sent.isSuccess() && sent.channel() instanceof DuplexChannel duplex) {
+            var _ = duplex.shutdownOutput();
+        } else {
+            var _ = sent.channel().close();
+        }
+    }
+
+    /** Drops held output. */
+    void release() {
+        PendingOutputQueue output = held;
+        held = null;
+        if (output != null) {
+            output.release();
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.ByteBuf;
+import java.util.Arrays;
+import java.util.zip.DataFormatException;
+import java.util.zip.Deflater;
+import java.util.zip.Inflater;
+
+/**
+ * Compresses and decompresses the messages of one event loop's connections (RFC 7692). Confined to that event loop. One
+ * deflater and one inflater serve all connections, because no state of theirs is kept from one message to the next: the
+ * server does not use context takeover, and a client's context is restored from its earlier text. So a connection needs
+ * at most 32 KiB for that text, not 300 KB for a pair of streams.
+ */
+final class WebSocketCompressor implements AutoCloseable {
+    private static final byte[] TAIL = {0, 0, (byte) 0xff, (byte) 0xff};
+    private static final int STEP_BYTES = 16 * 1024;
+    private static final int KEPT_BYTES_MAX = 256 * 1024;
+    /**
+     * The limit of final blocks in one message. A final block costs the client two bytes, but the server must load
+     * the whole window again.
+     */
+    private static final int LAST_BLOCKS_MAX = 64;
+
+    private final Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
+    private final Inflater inflater = new Inflater(true);
+    private byte[] scratch = new byte[STEP_BYTES];
+    private int size;
+    private int lastBlocks;
+
+    /**
+     * Compresses a message and appends it to the target. The deflater always uses the largest window, so for a smaller
+     * one it restarts after each window of input.
+     */
+    void deflate(byte[] message, int from, int length, int windowBits, ByteBuf target) {
+        int window = windowBits == PerMessageDeflate.WINDOW_BITS_MAX ? Integer.MAX_VALUE : 1 << windowBits;
+        int at = 0;
+        size = 0;
+        do {
+            int part = Math.min(window, length - at);
+            deflater.reset();
+            deflater.setInput(message, from + at, part);
+            int written;
+            do {
+                ensure(STEP_BYTES / 4);
+                written = deflater.deflate(scratch, size, scratch.length - size, Deflater.SYNC_FLUSH);
+                size += written;
+            } while (size == scratch.length);
+            at += part;
+        } while (at < length);
+        // Every flush ends with this tail. The last one is not sent; the receiver adds it again.
+        target.writeBytes(scratch, 0, size - TAIL.length);
+        shrink();
+    }
+
+    /**
+     * Decompresses a message.
+     *
+     * @param window the earlier text that the message may refer to
+     * @throws WebSocketProtocolException if the message is damaged or decompresses to more than {@code bytesMax}
+     */
+    byte[] inflate(byte[] message, byte[] window, int bytesMax) {
+        size = 0;
+        lastBlocks = 0;
+        inflater.reset();
+        refer(window);
+        try {
+            inflateAll(message, 0, message.length, bytesMax, window);
+            inflateAll(TAIL, 0, TAIL.length, bytesMax, window);
+        } catch (DataFormatException wrong) {
+            throw damaged();
+        }
+        byte[] expanded = Arrays.copyOf(scratch, size);
+        shrink();
+        return expanded;
+    }
+
+    private void inflateAll(byte[] input, int from, int length, int bytesMax, byte[] window)
+            throws DataFormatException {
+        inflater.setInput(input, from, length);
+        while (true) {
+            ensure(STEP_BYTES / 4);
+            int written = inflater.inflate(scratch, size, scratch.length - size);
+            size += written;
+            if (size > bytesMax) {
+                throw new WebSocketProtocolException(
+                        CloseCode.TOO_BIG,
+                        "decompresses to more than " + bytesMax + " bytes (websocket.message_bytes_max)");
+            }
+            if (inflater.finished()) {
+                // A message may contain several final blocks. The text continues after each of them.
+                if (++lastBlocks > LAST_BLOCKS_MAX) {
+                    throw damaged();
+                }
+                int rest = inflater.getRemaining();
+                inflater.reset();
+                refer(tail(window));
+                if (rest == 0) {
+                    return;
+                }
+                inflater.setInput(input, from + length - rest, rest);
+            } else if (written == 0) {
+                if (!inflater.needsInput()) {
+                    throw damaged();
+                }
+                return;
+            }
+        }
+    }
+
+    /** The window after the text decompressed so far. */
+    private byte[] tail(byte[] window) {
+        return PerMessageDeflate.slide(window, scratch, size);
+    }
+
+    private void refer(byte[] window) {
+        if (window.length > 0) {
+            inflater.setDictionary(window);
+        }
+    }
+
+    private void ensure(int more) {
+        if (scratch.length - size < more) {
+            scratch = Arrays.copyOf(scratch, Math.max(scratch.length * 2, size + more));
+        }
+    }
+
+    private void shrink() {
+        if (scratch.length > KEPT_BYTES_MAX) {
+            scratch = new byte[STEP_BYTES];
+        }
+        size = 0;
+    }
+
+    private static WebSocketProtocolException damaged() {
+        return new WebSocketProtocolException(CloseCode.INVALID_DATA, "the compressed message is damaged");
+    }
+
+    @Override
+    public void close() {
+        deflater.end();
+        inflater.end();
+    }
+}

@@ -1,0 +1,157 @@
+package io.synap.server.transport.websocket;
+
+import io.netty.buffer.ByteBuf;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.operation.IdempotencySessionId;
+import io.synap.server.core.dispatch.DurabilityRequirement;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.value.BufferedResultEncoder;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.core.value.LargeProtoWriter;
+import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.core.value.ProtoFrame;
+import io.synap.server.core.value.ProtoFrameCodec;
+import io.synap.server.core.value.ProtoRequest;
+import io.synap.server.core.value.ProtoResultEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code synap.v1.proto}: each message is a frame of {@code synap/v1/synap.proto}, with any number of commands, or of
+ * replies and events. Thread-safe.
+ */
+final class WebSocketProtoCodec implements SubprotocolCodec {
+    static final String SUBPROTOCOL = "synap.v1.proto";
+
+    /** A decoded command. */
+    private record Command(ProtoRequest request, long answeredBelow) implements Request {
+        @Override
+        public @Nullable String id() {
+            return request.id() == 0 ? null : Long.toUnsignedString(request.id());
+        }
+
+        @Override
+        public String command() {
+            return request.command();
+        }
+
+        @Override
+        public JsonObjectReader payload() {
+            return request.payload();
+        }
+
+        @Override
+        public @Nullable String traceparent() {
+            return request.traceparent();
+        }
+
+        @Override
+        public @Nullable IdempotentRequest session(IdempotencySessionId current) {
+            return request.number() == 0 ? null : new IdempotentRequest(current, request.number(), answeredBelow);
+        }
+
+        @Override
+        public byte[] alone(IdempotencySessionId current) {
+            return ProtoFrameCodec.frameOf(request, current, answeredBelow);
+        }
+
+        @Override
+        public DurabilityRequirement durability() {
+            if (request.durability() == null && request.replicas() == 0) {
+                return DurabilityRequirement.DEFAULT;
+            }
+            long timeout = request.replicasTimeoutMillis();
+            return DurabilityRequirement.of(
+                    request.durability(),
+                    request.replicas(),
+                    timeout == 0 ? DurabilityRequirement.TIMEOUT_MILLIS : timeout);
+        }
+    }
+
+    @Override
+    public String subprotocol() {
+        return SUBPROTOCOL;
+    }
+
+    @Override
+    public boolean isBinary() {
+        return true;
+    }
+
+    @Override
+    public boolean supportsBatching() {
+        return true;
+    }
+
+    @Override
+    public Message read(byte[] message) {
+        ProtoFrame frame = ProtoFrame.read(message);
+        List<Request> commands = new ArrayList<>(frame.requests().size());
+        for (ProtoRequest each : frame.requests()) {
+            commands.add(new Command(each, frame.answeredBelow()));
+        }
+        return new Message(frame.session(), commands);
+    }
+
+    @Override
+    public ProtoResultEncoder newOutput(int initialBytes) {
+        return ProtoResultEncoder.ofAnswers(initialBytes);
+    }
+
+    @Override
+    public void begin(BufferedResultEncoder out, Request request) {
+        var _ = ((ProtoResultEncoder) out).begin(number(request));
+    }
+
+    @Override
+    public void end(BufferedResultEncoder out, JsonObjectReader payload) {
+        // Protobuf writes lengths first, so nothing follows a result.
+    }
+
+    @Override
+    public void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail) {
+        ((ProtoResultEncoder) out).fail(request == null ? 0 : number(request), code, detail);
+    }
+
+    @Override
+    public void addReplicaAcks(BufferedResultEncoder out, int count) {
+        ((ProtoResultEncoder) out).addReplicaAcks(count);
+    }
+
+    @Override
+    public Parts large(Request request, JsonObjectReader payload, LargeValueBody body) {
+        LargeProtoWriter large = new LargeProtoWriter(number(request), body);
+        return new Parts() {
+            @Override
+            public boolean next(BufferedResultEncoder out) {
+                return large.next((ProtoResultEncoder) out);
+            }
+
+            @Override
+            public void close() {
+                large.close();
+            }
+        };
+    }
+
+    @Override
+    public byte[] eventHead(@Nullable String subscription) {
+        return ProtoFrameCodec.eventHead(subscription);
+    }
+
+    @Override
+    public int eventBytes(byte[] head, SubscriptionEvent event) {
+        return ProtoFrameCodec.eventBytes(head, event.proto());
+    }
+
+    @Override
+    public void writeEvent(ByteBuf target, byte[] head, SubscriptionEvent event) {
+        ProtoFrameCodec.event(target, head, event.proto());
+    }
+
+    private static long number(Request request) {
+        return ((Command) request).request().id();
+    }
+}

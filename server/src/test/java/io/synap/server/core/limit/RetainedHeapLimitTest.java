@@ -1,0 +1,238 @@
+package io.synap.server.core.limit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A heap that fills up leads to refusals, not to the end of the process. */
+@Timeout(60)
+final class RetainedHeapLimitTest {
+    private static SynapServer server;
+    private static String address;
+
+    private final FakeHeap heap = new FakeHeap();
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = TestServer.start("persistence.enabled=false");
+        address = TestServer.httpAddress(server);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    @AfterEach
+    void close() {
+        heap.close();
+    }
+
+    @Test
+    void garbageDoesNotCount() {
+        heap.collected(10, 25);
+        assertThat(heap.fullCollections()).isZero();
+        heap.collected(10, 60);
+        assertThat(RetainedHeapLimit.isReached()).isFalse();
+        assertThat(heap.fullCollections()).isEqualTo(1);
+    }
+
+    @Test
+    void aHighUseBelowTheLimitCausesNoFullCollection() {
+        heap.collected(45, 0);
+        heap.collected(45, 10);
+        heap.shrinks(45, 60);
+        assertThat(RetainedHeapLimit.isReached()).isFalse();
+        assertThat(heap.fullCollections()).isZero();
+    }
+
+    @Test
+    void aConfirmedUseThatDoesNotGrowIsMeasuredOnce() {
+        heap.collected(55, 5);
+        RetainedHeapLimit.confirm();
+        heap.collected(55, 3);
+        RetainedHeapLimit.confirm();
+        assertThat(RetainedHeapLimit.withheldBytes()).isEqualTo(15 * FakeHeap.MB);
+        assertThat(heap.fullCollections()).isEqualTo(1);
+    }
+
+    @Test
+    void aClusterMemberHasHeapForItsLog() {
+        try (FakeHeap ofMember = new FakeHeap(true)) {
+            ofMember.collected(63, 0);
+            assertThat(RetainedHeapLimit.isReached()).isFalse();
+            ofMember.collected(69, 0);
+            assertThat(RetainedHeapLimit.isReached()).isTrue();
+        }
+    }
+
+    @Test
+    void refusalsEndWithoutACollectionOfTheJvm() {
+        heap.collected(61, 0);
+        heap.shrinks(20, 9);
+        assertThat(RetainedHeapLimit.isReached()).isTrue();
+        assertThat(heap.fullCollections()).isEqualTo(1);
+        heap.shrinks(20, 2);
+        assertThat(RetainedHeapLimit.isReached()).isFalse();
+        assertThat(RetainedHeapLimit.withheldBytes()).isZero();
+    }
+
+    @Test
+    void aFullHeapRefusesWhatWouldStayAndServesWhatExists() throws Exception {
+        try (RespClient redis = new RespClient(server.respPort());
+                HttpClient http = HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .build()) {
+            prepare(redis, http);
+            heap.collected(61, 0);
+            long before = LimitHitCounter.HEAP.count();
+            for (String command : List.of(
+                    "QCREATE other",
+                    "XADD other * a b",
+                    "XGROUP CREATE r other 0",
+                    "XGROUP CREATECONSUMER r g other",
+                    "XREADGROUP GROUP g other STREAMS r >",
+                    "XREADGROUP GROUP g other STREAMS r 0",
+                    "XCLAIM r g other 0 1-1",
+                    "XAUTOCLAIM r g other 0 0",
+                    "QRECEIVE q other",
+                    "QRECEIVE q other WAIT 1",
+                    "QCONSUME q other",
+                    "SUBSCRIBE channel")) {
+                assertThat(call(redis, command)).as(command).contains("LIMITREACHED", "heap");
+            }
+            assertThat(post(http, "topics/other", "{}")).contains("heap");
+            assertThat(post(http, "consumer-groups/other", "{'topic':'t'}")).contains("heap");
+            assertThat(post(http, "consumer-groups/x/members", "{'member_id':'other'}"))
+                    .contains("heap");
+            assertThat(post(http, "queues/q/receive", "{'consumer':'other'}")).contains("heap");
+            assertThat(send(http, request("streams/r/events/live"))).contains("heap");
+            assertThat(firstAnswer(http, "/ws/streams/r", "")).contains("heap");
+            assertThat(firstAnswer(http, "/ws", "{'command':'presence.join','payload':{'room':'r','member':'m'}}"))
+                    .contains("heap");
+            assertThat(LimitHitCounter.HEAP.count() - before).isEqualTo(19);
+            useWhatExists(redis, http);
+        }
+    }
+
+    @Test
+    void aLongReplyNeedsMemoryOfRequests() throws Exception {
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        try (RespClient redis = new RespClient(server.respPort());
+                HttpClient http = HttpClient.newBuilder()
+                        .version(HttpClient.Version.HTTP_1_1)
+                        .build()) {
+            for (int i = 0; i < 50; i++) {
+                redis.call("SET", i + "k".repeat(10_000), "v");
+            }
+            long before = memory.taken();
+            long others = memory.bytesMax() - before - 100_000;
+            assertThat(memory.takeMore(others)).isTrue();
+            try {
+                assertThat(send(http, request("kv"))).contains("OVERLOADED");
+            } finally {
+                memory.release(others);
+            }
+            assertThat(send(http, request("kv"))).hasSizeGreaterThan(500_000);
+            assertThat(send(http, request("kv").header("Accept-Encoding", "gzip")))
+                    .hasSizeLessThan(50_000);
+            assertThat(memory.taken()).isLessThanOrEqualTo(before);
+        }
+    }
+
+    private void prepare(RespClient redis, HttpClient http) throws Exception {
+        call(redis, "QCREATE q");
+        call(redis, "QCREATE few");
+        call(redis, "XADD r * a b");
+        call(redis, "XGROUP CREATE r g 0");
+        call(redis, "XGROUP CREATE r few 0");
+        post(http, "topics/t", "{}");
+        post(http, "consumer-groups/x", "{'topic':'t'}");
+        for (int i = 0; i < RetainedHeapLimit.CONSUMERS_MIN; i++) {
+            call(redis, "QPUBLISH q a");
+            call(redis, "QRECEIVE q c" + i);
+            call(redis, "XGROUP CREATECONSUMER r g c" + i);
+            post(http, "consumer-groups/x/members", "{'member_id':'c" + i + "'}");
+        }
+    }
+
+    private void useWhatExists(RespClient redis, HttpClient http) throws Exception {
+        for (String command : List.of(
+                "SET key value",
+                "QCREATE q LEASE 5000",
+                "QPUBLISH q a",
+                "QRECEIVE q c0",
+                "QRECEIVE q other NOACK",
+                "QRECEIVE few other",
+                "XADD r * a b",
+                "XREADGROUP GROUP g c0 STREAMS r >",
+                "XREADGROUP GROUP few other STREAMS r >",
+                "QDELETE q",
+                "DEL r")) {
+            assertThat(redis.call(command.split(" ", -1)) instanceof RespClient.ErrorReply)
+                    .as(command)
+                    .isFalse();
+        }
+        assertThat(post(http, "consumer-groups/x/members", "{'member_id':'c0'}"))
+                .contains("generation");
+    }
+
+    private static String call(RespClient redis, String command) throws IOException {
+        return String.valueOf(redis.call(command.split(" ", -1)));
+    }
+
+    private HttpRequest.Builder request(String path) {
+        return HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1/" + path));
+    }
+
+    private String post(HttpClient http, String path, String body) throws Exception {
+        return send(http, request(path).POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+    }
+
+    private static String send(HttpClient http, HttpRequest.Builder request) throws Exception {
+        return http.send(request.build(), BodyHandlers.ofString()).body();
+    }
+
+    /** The first message of a WebSocket, or the reason why it was closed. */
+    private String firstAnswer(HttpClient http, String path, String command) {
+        CompletableFuture<String> answer = new CompletableFuture<>();
+        WebSocket socket = http.newWebSocketBuilder()
+                .buildAsync(URI.create("ws://" + address + path), new WebSocket.Listener() {
+                    @Override
+                    public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+                        answer.complete(text.toString());
+                        return answer;
+                    }
+
+                    @Override
+                    public CompletionStage<?> onClose(WebSocket from, int code, String reason) {
+                        answer.complete(reason);
+                        return answer;
+                    }
+                })
+                .join();
+        if (!command.isEmpty()) {
+            socket.sendText(command.replace('\'', '"'), true).join();
+        }
+        String first = answer.join();
+        socket.abort();
+        return first;
+    }
+}

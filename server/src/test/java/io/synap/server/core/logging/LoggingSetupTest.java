@@ -1,0 +1,228 @@
+package io.synap.server.core.logging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.OutputStreamAppender;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.opentelemetry.api.trace.Tracer;
+import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.synap.replication.raft.RaftNode;
+import io.synap.server.config.LoggingConfig;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.core.tracing.RequestTracer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class LoggingSetupTest {
+    private final LoggerContext context = context();
+    private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private final Logger log = context.getLogger("io.synap.server.Test");
+
+    @Test
+    void lineIsOneJsonObject() throws IOException {
+        configure();
+        context.getMDCAdapter().put("request_id", "r-1");
+        context.getMDCAdapter().put("level", "not ours");
+        log.atWarn()
+                .addKeyValue("attempts", 3)
+                .addKeyValue("last", true)
+                .addKeyValue("peer", "a\"b")
+                .log("two\nlines of {}", "text");
+        List<String> lines = lines();
+        assertThat(lines).hasSize(1);
+        JsonNode line = new ObjectMapper().readTree(lines.getFirst());
+        assertThat(line.fieldNames())
+                .toIterable()
+                .containsExactly(
+                        "timestamp", "level", "logger", "thread", "message", "attempts", "last", "peer", "request_id");
+        assertThat(line.get("timestamp").asText()).hasSize("2026-01-01T00:00:00.000Z".length());
+        assertThat(Instant.parse(line.get("timestamp").asText())).isBefore(Instant.now());
+        assertThat(line.get("level").asText()).isEqualTo("WARN");
+        assertThat(line.get("logger").asText()).isEqualTo("io.synap.server.Test");
+        assertThat(line.get("thread").asText()).isEqualTo(Thread.currentThread().getName());
+        assertThat(line.get("message").asText()).isEqualTo("two\nlines of text");
+        assertThat(line.get("attempts").asInt()).isEqualTo(3);
+        assertThat(line.get("last").asBoolean()).isTrue();
+        assertThat(line.get("peer").asText()).isEqualTo("a\"b");
+        assertThat(line.get("request_id").asText()).isEqualTo("r-1");
+    }
+
+    @Test
+    void failureIsInTheLineWithItsCause() throws IOException {
+        configure();
+        log.error("stopping", new IllegalStateException("disk", new IOException("full")));
+        JsonNode line = new ObjectMapper().readTree(lines().getFirst());
+        assertThat(line.get("exception").asText())
+                .startsWith("java.lang.IllegalStateException: disk")
+                .contains("Caused by: java.io.IOException: full");
+    }
+
+    @Test
+    void textIsForTheEye() {
+        configure("logging.format=text");
+        log.info("ready to serve");
+        context.getMDCAdapter().put("request_id", "r-1");
+        log.atInfo().addKeyValue("port", 1).log("asked");
+        List<String> lines = lines();
+        assertThat(lines).hasSize(2);
+        assertThat(lines.get(0)).matches("[0-9:.]{12} INFO  Test \\[-\\] ready to serve ?");
+        assertThat(lines.get(1)).matches("[0-9:.]{12} INFO  Test \\[r-1\\] asked port=\"1\"");
+    }
+
+    @Test
+    void levelIsOursAndLibrariesStayQuiet() {
+        configure("logging.level=trace");
+        assertThat(log.isTraceEnabled()).isTrue();
+        assertThat(context.getLogger("io.vertx.Test").isDebugEnabled()).isFalse();
+        configure("logging.level=error");
+        assertThat(log.isWarnEnabled()).isFalse();
+        assertThat(context.getLogger("io.vertx.Test").isWarnEnabled()).isFalse();
+    }
+
+    @Test
+    void serverLogsByOurConfigurationFromItsFirstLine() throws IOException {
+        LoggerContext own = (LoggerContext) LoggerFactory.getILoggerFactory();
+        Logger root = own.getLogger(Logger.ROOT_LOGGER_NAME);
+        assertThat(root.getAppender("queue")).isNotNull();
+        LoggingSetup.setLevels(config("logging.level=warn"));
+        assertThat(own.getLogger("io.synap.Any").isInfoEnabled()).isFalse();
+        LoggingSetup.start(config(), "1");
+        LoggingSetup.started();
+        assertThat(own.getLogger("io.synap.Any").isInfoEnabled()).isTrue();
+        assertThat(root.iteratorForAppenders()).toIterable().hasSize(1);
+    }
+
+    @Test
+    void packagesHaveTheirLevelsUntilTheyAreTakenAway() {
+        Logger http = context.getLogger("io.synap.server.transport.http.Any");
+        Logger vertx = context.getLogger("io.vertx.Any");
+        LoggingSetup.setLevels(
+                context, config("logging.levels={io.synap.server.transport.http: debug, io.vertx: trace}"));
+        assertThat(http.isDebugEnabled()).isTrue();
+        assertThat(vertx.isTraceEnabled()).isTrue();
+        assertThat(log.isDebugEnabled()).isFalse();
+        LoggingSetup.setLevels(context, config());
+        assertThat(http.isDebugEnabled()).isFalse();
+        assertThat(vertx.isDebugEnabled()).isFalse();
+    }
+
+    @Test
+    void releasedNamesOfClassesAndPackagesSetLevels() {
+        Logger raft = context.getLogger(RaftNode.class);
+        for (String name : List.of("io.synap.replication.consensus", "io.synap.replication.consensus.Consensus")) {
+            LoggingSetup.setLevels(context, config("logging.levels={io.synap.replication: warn, " + name + ": debug}"));
+            assertThat(raft.isDebugEnabled()).as(name).isTrue();
+            assertThat(log.isDebugEnabled()).isFalse();
+
+            LoggingSetup.setLevels(
+                    context, config("logging.levels={io.synap.replication.raft: warn, " + name + ": debug}"));
+            assertThat(raft.isInfoEnabled()).as(name).isFalse();
+        }
+    }
+
+    @Test
+    void everyLoggerAliasNamesAClass() {
+        assertThat(LoggerAliases.load().values())
+                .isNotEmpty()
+                .allMatch(name -> getClass().getResource("/" + name.toString().replace('.', '/') + ".class") != null);
+    }
+
+    @Test
+    void secretsAreNotInTheFields() throws IOException {
+        for (String format : List.of("json", "text")) {
+            configure("logging.format=" + format);
+            context.getMDCAdapter().put("session-cookie", "planted");
+            log.atInfo()
+                    .addKeyValue("Password", "planted")
+                    .addKeyValue("api_key", "planted")
+                    .addKeyValue("accessToken", 7)
+                    .addKeyValue("proxy.authorization", "planted")
+                    .addKeyValue("client_secret", (Object) null)
+                    .addKeyValue("user", "anna")
+                    .log("login");
+        }
+        List<String> lines = lines();
+        assertThat(lines).hasSize(2).noneMatch(line -> line.contains("planted"));
+        JsonNode line = new ObjectMapper().readTree(lines.getFirst());
+        for (String name : List.of(
+                "Password", "api_key", "accessToken", "proxy.authorization", "client_secret", "session-cookie")) {
+            assertThat(line.path(name).asText()).as(name).isEqualTo("[redacted]");
+        }
+        assertThat(line.path("user").asText()).isEqualTo("anna");
+        assertThat(lines.getLast()).contains("Password=\"[redacted]\"", "user=\"anna\"");
+    }
+
+    private record Request(
+            String requestId,
+            String correlationId,
+            @Nullable RequestSpan span) implements RequestLoggingIds {}
+
+    @Test
+    void linesOfARequestHaveItsIdsAndThoseOfItsTrace() throws IOException {
+        configure();
+        Tracer tracer = SdkTracerProvider.builder()
+                .addSpanProcessor(SimpleSpanProcessor.create(InMemorySpanExporter.create()))
+                .build()
+                .get("test");
+        RequestSpan span = Objects.requireNonNull(new RequestTracer(tracer, 1).begin(null, System.nanoTime()));
+        try (var _ = RequestLoggingContext.of(new Request("r-1", "c-1", span))) {
+            log.info("traced");
+        }
+        try (var _ = RequestLoggingContext.of(new Request("r-2", "r-2", null))) {
+            log.info("not traced");
+        }
+        log.info("outside");
+        List<String> lines = lines();
+        JsonNode traced = new ObjectMapper().readTree(lines.getFirst());
+        assertThat(traced.get("request_id").asText()).isEqualTo("r-1");
+        assertThat(traced.get("correlationId").asText()).isEqualTo("c-1");
+        assertThat("00-" + traced.get("trace_id").asText() + '-'
+                        + traced.get("span_id").asText() + '-'
+                        + traced.get("trace_flags").asText())
+                .isEqualTo(span.traceparent());
+        assertThat(lines.get(1))
+                .contains("\"correlationId\":\"r-2\",\"request_id\":\"r-2\"")
+                .doesNotContain("trace_");
+        assertThat(lines.get(2)).doesNotContain("correlationId", "request_id", "trace_");
+    }
+
+    static LoggingConfig config(String... settings) {
+        return SynapConfig.load(null, Map.of(), List.of(settings)).logging();
+    }
+
+    private void configure(String... settings) {
+        OutputStreamAppender<ILoggingEvent> lines = new OutputStreamAppender<>();
+        lines.setOutputStream(output);
+        context.reset();
+        LoggingSetup.addQueue(context, new ServerLogOutputFactory(context, config(settings)).started(lines));
+        LoggingSetup.setLevels(context, config(settings));
+    }
+
+    /** What was logged; ends the log, which waits for its thread. */
+    private List<String> lines() {
+        context.stop();
+        return output.toString(StandardCharsets.UTF_8).lines().toList();
+    }
+
+    private static LoggerContext context() {
+        LoggerContext context = new LoggerContext();
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        return context;
+    }
+}

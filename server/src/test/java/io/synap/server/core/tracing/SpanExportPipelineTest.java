@@ -1,0 +1,152 @@
+package io.synap.server.core.tracing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.sun.net.httpserver.HttpServer;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+
+/** Spans on their way to a collector, which is a server of this test. */
+@Timeout(60)
+class SpanExportPipelineTest {
+    private final AtomicInteger status = new AtomicInteger(200);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(CountingSpanExporter.class);
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private HttpServer collector;
+
+    @BeforeEach
+    void start() throws IOException {
+        collector = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        collector.createContext("/v1/traces", exchange -> {
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(status.get(), -1);
+            exchange.close();
+        });
+        collector.start();
+        log.start();
+        logger.addAppender(log);
+    }
+
+    @AfterEach
+    void stop() {
+        logger.detachAppender(log);
+        collector.stop(0);
+    }
+
+    private Map<String, String> environment(String... more) {
+        Map<String, String> environment = new HashMap<>();
+        environment.put(
+                "OTEL_EXPORTER_OTLP_ENDPOINT",
+                "http://127.0.0.1:" + collector.getAddress().getPort());
+        environment.put("OTEL_BSP_SCHEDULE_DELAY", "10");
+        for (int i = 0; i < more.length; i += 2) {
+            environment.put(more[i], more[i + 1]);
+        }
+        return environment;
+    }
+
+    private static void span(SpanExportPipeline export) {
+        Objects.requireNonNull(export.tracing().begin(null, System.nanoTime())).end();
+    }
+
+    @Test
+    void aCollectorThatRefusesSpansIsLoggedOnce() throws IOException {
+        try (SpanExportPipeline export = SpanExportPipeline.start(environment(), "1")) {
+            span(export);
+            Eventually.until(() -> export.sent() == 1);
+            status.set(400);
+            for (int failures = 1; failures <= 3; failures++) {
+                int expected = failures;
+                span(export);
+                Eventually.until(() -> export.failed() == expected);
+            }
+            status.set(200);
+            span(export);
+            Eventually.until(() -> export.sent() == 2);
+        }
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .satisfiesExactly(
+                        first -> assertThat(first)
+                                .startsWith("traces cannot be sent")
+                                .endsWith("the collector refuses them"),
+                        last -> assertThat(last).isEqualTo("traces are sent again"));
+    }
+
+    @Test
+    void onlyTheConfiguredShareIsTraced() throws IOException {
+        Map<String, String> none =
+                environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0");
+        try (SpanExportPipeline export = SpanExportPipeline.start(none, "1")) {
+            String sampled = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+            assertThat(export.tracing().begin(null, System.nanoTime())).isNull();
+            assertThat(export.tracing().begin("invalid", System.nanoTime())).isNull();
+            assertThat(export.tracing().begin(sampled.replace("-01", "-00"), System.nanoTime()))
+                    .isNull();
+            assertThat(export.tracing().begin(sampled, System.nanoTime())).isNotNull();
+        }
+    }
+
+    /** It is stored in each message of a request. */
+    @Test
+    void aTraceContextOfALaterVersionIsShortened() {
+        String known = "01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+        assertThat(RequestTracer.checked(known + "-" + "x".repeat(10_000))).isEqualTo(known);
+        assertThat(RequestTracer.checked(known.replace("01-0", "00-0") + "-x")).isNull();
+    }
+
+    @Test
+    void aTenthOfTheRequestsIsTraced() throws IOException {
+        Map<String, String> tenth =
+                environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0.1");
+        try (SpanExportPipeline export = SpanExportPipeline.start(tenth, "1")) {
+            for (int nanos : new int[] {1, 100, 25_000}) {
+                long traced = IntStream.range(0, 10_000)
+                        .filter(request -> export.tracing().begin(null, (long) request * nanos) != null)
+                        .count();
+                assertThat(traced).as(nanos + " ns apart").isBetween(900L, 1_100L);
+            }
+        }
+    }
+
+    @Test
+    void wrongVariablesStopTheStart() {
+        assertThatThrownBy(() -> SpanExportPipeline.start(environment("OTEL_TRACES_SAMPLER", "some"), "1"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("some");
+        assertThatThrownBy(() -> SpanExportPipeline.start(environment("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc"), "1"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("http/protobuf");
+    }
+
+    @Test
+    void tracesAreOffUnlessTheEnvironmentAsksForThem() {
+        assertThat(SpanExportPipeline.isWanted(Map.of())).isFalse();
+        assertThat(SpanExportPipeline.isWanted(Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", "")))
+                .isFalse();
+        assertThat(SpanExportPipeline.isWanted(
+                        Map.of("OTEL_TRACES_EXPORTER", "none", "OTEL_EXPORTER_OTLP_ENDPOINT", "x")))
+                .isFalse();
+        assertThat(SpanExportPipeline.isWanted(environment("OTEL_SDK_DISABLED", "true")))
+                .isFalse();
+        assertThat(SpanExportPipeline.isWanted(environment())).isTrue();
+        assertThat(SpanExportPipeline.isWanted(Map.of("OTEL_TRACES_EXPORTER", "otlp")))
+                .isTrue();
+    }
+}
