@@ -358,10 +358,7 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
-    /**
-     * Versions of keys, epochs of rooms and other numbers taken from the sequence skip together with the shard's
-     * sequence.
-     */
+    /** Versions of keys, epochs of rooms and other numbers taken from the sequence skip together with it. */
     private void skip(OperationOutcome outcome) {
         families.forEach(DataTypeStore::skip);
         sequence += EpochSequenceNumbers.SKIPPED - 1;
