@@ -68,11 +68,6 @@ public final class ShardQueueStore implements DataTypeStore {
         return queue != null && queue.hasReady();
     }
 
-    /** All queues, in the unsigned order of names. */
-    public Iterable<Queue> all() {
-        return queues.all();
-    }
-
     /** The queues whose names follow this one, in the unsigned order of names; all queues for null. */
     public Iterable<Queue> after(byte @Nullable [] name) {
         return queues.after(name);

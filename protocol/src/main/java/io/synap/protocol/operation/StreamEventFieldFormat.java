@@ -132,12 +132,6 @@ public final class StreamEventFieldFormat {
         throw new IllegalStateException("the length of an event's field is not a valid varint");
     }
 
-    /** The length of a field in bytes. */
-    public static int bytes(int code, int nameLength, int valueLength) {
-        int name = code != 0 ? 0 : varintBytes(nameLength) + nameLength;
-        return 1 + name + varintBytes(valueLength) + valueLength;
-    }
-
     /** Writes a field up to its value; returns the address for the value. */
     public static long putHead(long target, int code, long name, int nameLength, int valueLength) {
         RawMemory.putByte(target, (byte) code);

@@ -63,10 +63,6 @@ final class WalSegmentReader implements Closeable {
         return header;
     }
 
-    long size() {
-        return size;
-    }
-
     /** Sets the end of the readable part while the segment is still being written. */
     void endAt(long end) {
         size = end;

@@ -60,7 +60,7 @@ class ListQuerySchemaTest {
         }
         ExtensionRequest request =
                 new ExtensionRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new ExhaustedHeap());
-        return ((ExtensionReply.Value) FIELDS.answer(request, rows.stream(), row -> row)).json();
+        return FIELDS.answer(request, rows.stream(), row -> row).json();
     }
 
     private static String ids(JsonNode answer) {

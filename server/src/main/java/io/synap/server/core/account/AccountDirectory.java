@@ -151,10 +151,6 @@ public final class AccountDirectory {
         return users.isEmpty() && keys.isEmpty();
     }
 
-    int size() {
-        return versions.size();
-    }
-
     long version(String record) {
         return versions.getOrDefault(record, AccountStore.MISSING);
     }

@@ -28,17 +28,9 @@ public final class HistogramSnapshot {
         return new HistogramSnapshot(bounds, new long[bounds.length + 1], 0);
     }
 
-    public int buckets() {
-        return counts.length;
-    }
-
     /** Infinite for the last bucket. */
     public double bound(int bucket) {
         return bucket < bounds.length ? bounds[bucket] : Double.POSITIVE_INFINITY;
-    }
-
-    public long count(int bucket) {
-        return counts[bucket];
     }
 
     public long count() {

@@ -47,11 +47,6 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
         return slot;
     }
 
-    /** The number of names. */
-    public int count() {
-        return states.size();
-    }
-
     /**
      * Watches a name in the database of the accessor.
      *

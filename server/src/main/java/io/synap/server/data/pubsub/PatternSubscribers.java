@@ -66,10 +66,6 @@ final class PatternSubscribers {
 
     /** By the loop's index; null for a loop without subscriptions. */
     @Nullable
-    LoopPatternSubscriptions[] loops() {
-        return loops;
-    }
-
     @Nullable
     LoopPatternSubscriptions of(PubSubDispatcher loop) {
         @Nullable LoopPatternSubscriptions[] all = loops;

@@ -166,11 +166,6 @@ public final class StreamIdCodec {
         return byMillis != 0 ? byMillis : Long.compareUnsigned(sequence, otherSequence);
     }
 
-    /** The length of an id as text. */
-    public static int length(long millis, long sequence) {
-        return digits(millis) + 1 + digits(sequence);
-    }
-
     private static int digits(long number) {
         return number >= 0 ? RespText.length(number) : RespText.length(Long.divideUnsigned(number, 10)) + 1;
     }

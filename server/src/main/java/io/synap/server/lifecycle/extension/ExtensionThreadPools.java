@@ -23,7 +23,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The thread pools of the log analysis handlers. Lines, uploads, reads, changes, streams, slow commands and public
+ * The thread pools of the extensions' handlers. Lines, uploads, reads, changes, streams, slow commands and public
  * routes each have their own, so that one kind cannot hold up another. Threads exist only while they are used.
  * Thread-safe.
  */

@@ -49,11 +49,6 @@ public final class LogQlQuery {
         return metric != null;
     }
 
-    /** The selectors with their stages, from left to right. A log query has one; {@code vector(1)} has none. */
-    public List<LogQlPipeline> pipelines() {
-        return pipelines;
-    }
-
     /** The selector and the stages of a log query, for single lines. Refuses a metric query. */
     public LogQlPipeline pipeline() {
         if (isMetric()) {
