@@ -151,7 +151,7 @@ public final class ProtobufReader {
     /** A text that many requests have, such as a name. */
     public String name() {
         int length = length();
-        String cached = FieldNameCache.find(bytes, at, length);
+        String cached = WireNameCache.find(bytes, at, length);
         String text = cached == null ? decode(length) : cached;
         at += length;
         return text;

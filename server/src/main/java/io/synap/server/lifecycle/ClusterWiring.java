@@ -11,7 +11,7 @@ import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.membership.ClusterMetrics;
 import io.synap.server.cluster.membership.MemberFullSync;
 import io.synap.server.cluster.replica.ReplicationService;
-import io.synap.server.cluster.sharding.GroupRpcServer;
+import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.ConfigException;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.SynapConfig;
@@ -114,7 +114,7 @@ public final class ClusterWiring {
             copy.start();
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
-            GroupRpcServer rpc = GroupRpcServer.ofSpare(
+            ShardGroupRpcServer rpc = ShardGroupRpcServer.ofSpare(
                     storage.node(),
                     group,
                     Objects.requireNonNull(storage.source()).log());

@@ -6,8 +6,8 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.membership.ReplicatedSettingsStore;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcServer;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.AuthConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.account.AccountAuthenticator;
@@ -39,8 +39,8 @@ record ShardGroupWiring(
         FunctionLibraryStore libraries) {
 
     /** Called before the RPC server handles its first request. */
-    void connect(GroupRpcServer rpcServer) {
-        GroupRpcClient rpcClient = rpcServer.rpcClient();
+    void connect(ShardGroupRpcServer rpcServer) {
+        ShardGroupRpcClient rpcClient = rpcServer.rpcClient();
         DataNode node = rpcClient.node();
         AuthConfig auth = config.auth();
         shareState(rpcClient);
@@ -62,7 +62,7 @@ record ShardGroupWiring(
     }
 
     /** Keeps the token secret, the replicated settings and the function libraries in sync. A spare needs only this. */
-    void shareState(GroupRpcClient rpcClient) {
+    void shareState(ShardGroupRpcClient rpcClient) {
         GlobalStateSync sync = new GlobalStateSync(rpcClient);
         TokenSecretSync.connect(accounts, AccountWiring.generatedSecret(config), sync);
         settings.connect(sync);

@@ -19,7 +19,7 @@ import io.synap.server.cluster.membership.LeadershipTransfer.Reason;
 import io.synap.server.cluster.membership.LeadershipTransfer.Request;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.replica.ReplicationService;
-import io.synap.server.cluster.sharding.GroupRpcServer;
+import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -85,7 +85,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private final MemberCapabilitiesCache capabilitiesCache;
     private final MemberStatusPoller poller;
     private final LeadershipTransfer transfer;
-    private final GroupRpcServer groups;
+    private final ShardGroupRpcServer groups;
     private final LongAdder leaderChanges = new LongAdder();
 
     /**
@@ -115,7 +115,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 new MemberCapabilitiesCache(dependencies.group(), leadership.self(), dependencies.capabilities());
         this.poller = new MemberStatusPoller(dependencies.group(), node, capabilitiesCache);
         this.transfer = new LeadershipTransfer(node, log, capabilitiesCache);
-        this.groups = new GroupRpcServer(node, dependencies.group(), source().log());
+        this.groups = new ShardGroupRpcServer(node, dependencies.group(), source().log());
     }
 
     /** Joins the others. */
@@ -222,7 +222,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     }
 
     /** The RPC server for the other shard groups. */
-    public GroupRpcServer groups() {
+    public ShardGroupRpcServer groups() {
         return groups;
     }
 

@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.config.LiveSettings;
 import io.synap.server.config.TimedValue;
@@ -152,7 +152,7 @@ public final class ReplicatedSettingsStore {
     }
 
     private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(GroupRpcCodec.bytes(out -> write(out, values)));
+        Bytes encoded = Bytes.of(ShardGroupRpcCodec.bytes(out -> write(out, values)));
         GlobalStateSync.await(node.records().put(RECORD, encoded, SystemRecordService.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
@@ -186,8 +186,8 @@ public final class ReplicatedSettingsStore {
     private static void write(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
         out.writeInt(values.size());
         for (var each : values.entrySet()) {
-            GroupRpcCodec.write(out, each.getKey());
-            GroupRpcCodec.write(out, each.getValue().text());
+            ShardGroupRpcCodec.write(out, each.getKey());
+            ShardGroupRpcCodec.write(out, each.getValue().text());
             out.writeLong(each.getValue().millis());
         }
     }
@@ -195,7 +195,7 @@ public final class ReplicatedSettingsStore {
     private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
         Map<String, TimedValue> values = new TreeMap<>();
         for (int left = in.readInt(); left > 0; left--) {
-            values.put(GroupRpcCodec.text(in), new TimedValue(GroupRpcCodec.text(in), in.readLong()));
+            values.put(ShardGroupRpcCodec.text(in), new TimedValue(ShardGroupRpcCodec.text(in), in.readLong()));
         }
         return values;
     }

@@ -39,16 +39,16 @@ public final class GlobalStateSync {
 
     private static final String PULL = "pull ";
 
-    private final GroupRpcClient rpc;
+    private final ShardGroupRpcClient rpc;
     private final DataNode node;
     private final List<Periodic> tasks = new CopyOnWriteArrayList<>();
 
-    public GlobalStateSync(GroupRpcClient rpc) {
+    public GlobalStateSync(ShardGroupRpcClient rpc) {
         this.rpc = rpc;
         this.node = rpc.node();
     }
 
-    public GroupRpcClient rpc() {
+    public ShardGroupRpcClient rpc() {
         return rpc;
     }
 
@@ -96,7 +96,7 @@ public final class GlobalStateSync {
         }
     }
 
-    /** Sends an idempotent RPC to the leader of group 1, see {@link GroupRpcClient#callWithRetry}. */
+    /** Sends an idempotent RPC to the leader of group 1, see {@link ShardGroupRpcClient#callWithRetry}. */
     public DataInputStream callFirstGroup(String kind, Body body) throws InterruptedException {
         return rpc.callWithRetry(() -> ShardGroupTopology.FIRST, LeaderTracker.WAIT_MILLIS_MAX, kind, body);
     }

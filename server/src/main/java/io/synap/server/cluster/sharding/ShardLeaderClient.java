@@ -66,7 +66,7 @@ public final class ShardLeaderClient implements Closeable {
      * @throws IOException a {@link RpcRefusedException}, or another one if the outcome is not known
      */
     public DataInputStream call(String kind, Body body) throws IOException {
-        byte[] request = GroupRpcCodec.bytes(out -> {
+        byte[] request = ShardGroupRpcCodec.bytes(out -> {
             ClusterTopology known = list.get();
             out.writeUTF(known.clusterId());
             out.writeInt(known.self());

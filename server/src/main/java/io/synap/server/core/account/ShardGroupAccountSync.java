@@ -3,10 +3,10 @@ package io.synap.server.core.account;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
 import io.synap.server.cluster.sharding.RpcRefusedException;
 import io.synap.server.cluster.sharding.ShardGroupJoinCheck;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.account.AccountStore.Stored;
 import io.synap.server.core.node.DataNode;
@@ -45,10 +45,10 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     private final AccountAuthenticator accounts;
     private final boolean enabled;
-    private final GroupRpcClient rpcClient;
+    private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
 
-    private ShardGroupAccountSync(AccountAuthenticator accounts, boolean enabled, GroupRpcClient rpcClient) {
+    private ShardGroupAccountSync(AccountAuthenticator accounts, boolean enabled, ShardGroupRpcClient rpcClient) {
         this.accounts = accounts;
         this.enabled = enabled;
         this.rpcClient = rpcClient;
@@ -57,7 +57,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     /** @param enabled whether this server asks its clients for credentials */
     public static ShardGroupAccountSync start(
-            AccountAuthenticator accounts, boolean enabled, GroupRpcClient rpcClient) {
+            AccountAuthenticator accounts, boolean enabled, ShardGroupRpcClient rpcClient) {
         ShardGroupAccountSync copy = new ShardGroupAccountSync(accounts, enabled, rpcClient);
         rpcClient.on(COMPARE, copy::handleCompare);
         rpcClient.on(READ, copy::handleRead);
@@ -93,7 +93,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         return out -> {
             out.writeLong(digest);
             out.writeBoolean(closed);
-            GroupRpcCodec.write(out, hasSecret ? "" : secret);
+            ShardGroupRpcCodec.write(out, hasSecret ? "" : secret);
         };
     }
 
@@ -117,7 +117,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         boolean complete = chars < ANSWER_CHARS_MAX;
         rpcClient.awaitCommitted();
         return out -> {
-            GroupRpcCodec.write(out, missing);
+            ShardGroupRpcCodec.write(out, missing);
             out.writeBoolean(complete);
             writeHashes(out, surplus);
         };
@@ -126,7 +126,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     private Body handleWrite(DataInputStream in) throws IOException, InterruptedException {
         long digest = in.readLong();
         String record = in.readUTF();
-        String json = GroupRpcCodec.text(in);
+        String json = ShardGroupRpcCodec.text(in);
         GlobalStateSync.await(accounts.changes().applyForwarded(digest, record, json.isEmpty() ? null : json));
         return Body.NONE;
     }
@@ -182,7 +182,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
             });
             long digest = answer.readLong();
             boolean closed = answer.readBoolean();
-            String secret = GroupRpcCodec.text(answer);
+            String secret = ShardGroupRpcCodec.text(answer);
             if (!secret.isEmpty()) {
                 accounts.tokens().use(secret);
             }
@@ -199,7 +199,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     private boolean copy() throws IOException, InterruptedException {
         Map<String, Long> known = accounts.directory().hashes();
         DataInputStream answer = callFirstGroup(READ, out -> writeHashes(out, known.values()));
-        Map<String, String> missing = GroupRpcCodec.texts(answer);
+        Map<String, String> missing = ShardGroupRpcCodec.texts(answer);
         boolean complete = answer.readBoolean();
         Set<Long> surplus = readHashes(answer);
         // Without accounts this group could be open for a moment, so removals come last.
@@ -224,7 +224,7 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
                 var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE, out -> {
                     out.writeLong(accounts.directory().digest());
                     out.writeUTF(record);
-                    GroupRpcCodec.write(out, json == null ? "" : json);
+                    ShardGroupRpcCodec.write(out, json == null ? "" : json);
                 });
             } catch (IOException unknown) {
                 throw new SynapException(

@@ -1,7 +1,7 @@
 package io.synap.server.core.account;
 
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -79,6 +79,6 @@ public final class TokenSecretSync {
         });
         // The digest of the accounts, and whether clients need credentials.
         answer.skipNBytes(Long.BYTES + 1);
-        return GroupRpcCodec.text(answer);
+        return ShardGroupRpcCodec.text(answer);
     }
 }

@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.logging.RequestIdGenerator;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -61,13 +61,13 @@ public final class CommandEnvelope {
      *
      * @throws SynapException INVALID_ARGUMENT
      */
-    public static @Nullable IdempotentRequest session(JsonObjectReader envelope) {
+    public static @Nullable IdempotencySequencer session(JsonObjectReader envelope) {
         if (!envelope.has("number")) {
             return null;
         }
         long number = envelope.integer("number");
         String session = envelope.text("session");
-        return new IdempotentRequest(sessionId(session), number, envelope.integer("answered_below", 0));
+        return new IdempotencySequencer(sessionId(session), number, envelope.integer("answered_below", 0));
     }
 
     private static IdempotencySessionId sessionId(String digits) {

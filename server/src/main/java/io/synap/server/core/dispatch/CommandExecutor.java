@@ -11,7 +11,7 @@ import io.synap.server.core.durability.ReplicaAckBarrier;
 import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.tracing.RequestTracer;
 import java.util.concurrent.Executor;
@@ -66,7 +66,7 @@ public final class CommandExecutor {
      * @param reply belongs to the command, and is counted with it
      * @throws SynapException what {@link #enter} throws, or UNKNOWN_COMMAND
      */
-    public void execute(PendingReply reply, String name, @Nullable IdempotentRequest session, CommandCall call) {
+    public void execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
         CommandRegistry.Entry command = commands.find(name);
         if (command == null) {
             throw commands.unknown(name);
@@ -101,11 +101,11 @@ public final class CommandExecutor {
         return runner.running();
     }
 
-    /** As {@link #execute(PendingReply, String, IdempotentRequest, CommandCall)}, with a handler that only a subscription has. */
+    /** As {@link #execute(PendingReply, String, IdempotencySequencer, CommandCall)}, with a handler that only a subscription has. */
     public void execute(
             PendingReply reply,
             SubscriptionHandle.Command command,
-            @Nullable IdempotentRequest session,
+            @Nullable IdempotencySequencer session,
             CommandCall call) {
         enter(reply, CommandCatalogue.get(command.name()), commands.counter(command.name()), session);
         command.handler().handle(call);
@@ -121,7 +121,7 @@ public final class CommandExecutor {
             PendingReply reply,
             CommandSpec command,
             CommandMetricsRecorder.Counter counter,
-            @Nullable IdempotentRequest session) {
+            @Nullable IdempotencySequencer session) {
         reply.counted(command, counter);
         if (reply.isMemoryShort() && command.returnsData()) {
             throw new ReplyBackpressureException();

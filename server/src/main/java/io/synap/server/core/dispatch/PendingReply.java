@@ -13,7 +13,7 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestLoggingIds;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.RequestTracer;
@@ -40,7 +40,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     long capacityDeadlineNanos;
     /** The request of a session that it answers; null if it belongs to no session. */
     @Nullable
-    IdempotentRequest session;
+    IdempotencySequencer session;
     /** The log position on which the parts written so far depend. */
     long awaited;
 
@@ -85,7 +85,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         earlyEnds = ends;
     }
 
-    public final @Nullable IdempotentRequest session() {
+    public final @Nullable IdempotencySequencer session() {
         return session;
     }
 

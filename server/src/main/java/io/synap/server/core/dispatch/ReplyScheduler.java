@@ -12,7 +12,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
@@ -81,7 +81,7 @@ public final class ReplyScheduler {
     }
 
     /** The writes of a reply belong to this request of a session. */
-    public void within(PendingReply reply, IdempotentRequest request) {
+    public void within(PendingReply reply, IdempotencySequencer request) {
         reply.session = request;
         access.within(request);
     }

@@ -2,8 +2,8 @@ package io.synap.server.core.dispatch;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ScatterGather;
@@ -88,13 +88,13 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     }
 
     /** Registers this group's RPC handler. */
-    public void serve(GroupRpcClient rpcClient) {
+    public void serve(ShardGroupRpcClient rpcClient) {
         rpcClient.onShards(kind, this::answer);
     }
 
     private void answer(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
             throws IOException {
-        byte[] after = GroupRpcCodec.bytes(question);
+        byte[] after = ShardGroupRpcCodec.bytes(question);
         int most = question.readInt();
         NavigableSet<Bytes> first = new TreeSet<>(BY_NAME);
         for (long rest = shards; rest != 0; rest &= rest - 1) {
@@ -120,10 +120,10 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
             } finally {
                 access.close();
             }
-            GroupRpcCodec.write(out, each.toArray());
+            ShardGroupRpcCodec.write(out, each.toArray());
             out.writeBoolean(further != null);
-            GroupRpcCodec.write(out, further == null ? new byte[0] : further.toArray());
-            GroupRpcCodec.write(out, json.toArray());
+            ShardGroupRpcCodec.write(out, further == null ? new byte[0] : further.toArray());
+            ShardGroupRpcCodec.write(out, json.toArray());
         }
     }
 
@@ -144,18 +144,18 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
 
     private Page gather(ScatterGather.Shards shards, ResourceAccessFilter allowed, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
-        byte[] question = GroupRpcCodec.bytes(out -> {
-            GroupRpcCodec.write(out, after == null ? new byte[0] : after.toArray());
+        byte[] question = ShardGroupRpcCodec.bytes(out -> {
+            ShardGroupRpcCodec.write(out, after == null ? new byte[0] : after.toArray());
             out.writeInt(limit);
         });
         List<Item> all = new ArrayList<>();
         for (DataInputStream in : shards.ask(kind, -1L, question)) {
             for (int left = in.readInt(); left > 0; left--) {
                 all.add(new Item(
-                        Bytes.of(GroupRpcCodec.bytes(in)),
+                        Bytes.of(ShardGroupRpcCodec.bytes(in)),
                         in.readBoolean(),
-                        Bytes.of(GroupRpcCodec.bytes(in)),
-                        Bytes.of(GroupRpcCodec.bytes(in))));
+                        Bytes.of(ShardGroupRpcCodec.bytes(in)),
+                        Bytes.of(ShardGroupRpcCodec.bytes(in))));
             }
         }
         all.sort(Comparator.comparing(Item::name, BY_NAME));

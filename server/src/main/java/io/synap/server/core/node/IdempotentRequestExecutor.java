@@ -37,7 +37,11 @@ public final class IdempotentRequestExecutor {
      * @throws SynapException what the work throws, RESULT_FORGOTTEN for the repeat of that, or why the session refuses the request
      */
     public byte[] once(
-            @Nullable IdempotentRequest request, String command, long shards, boolean expands, Supplier<byte[]> work) {
+            @Nullable IdempotencySequencer request,
+            String command,
+            long shards,
+            boolean expands,
+            Supplier<byte[]> work) {
         long held = shards == 0 && request != null ? 1 : shards;
         int index = Long.numberOfTrailingZeros(held);
         access.within(null);
@@ -84,7 +88,7 @@ public final class IdempotentRequestExecutor {
         return reply[0];
     }
 
-    private long operation(IdempotentRequest request, String command, byte[] reply) {
+    private long operation(IdempotencySequencer request, String command, byte[] reply) {
         Bytes kept = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
         var operation = new ShardControlOperation.Remember(command.hashCode(), kept);
         long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);

@@ -19,13 +19,13 @@ final class IdempotentWriteStamper {
     private final DataNode node;
     private final NativeBuffer scratch = new NativeBuffer(512);
     private final OperationBatch batch = new OperationBatch();
-    private @Nullable IdempotentRequest call;
+    private @Nullable IdempotencySequencer call;
 
     IdempotentWriteStamper(DataNode node) {
         this.node = node;
     }
 
-    void within(@Nullable IdempotentRequest request) {
+    void within(@Nullable IdempotencySequencer request) {
         if (call != null) {
             scratch.shrinkTo(KEPT_BYTES_MAX);
             batch.clear();
@@ -35,7 +35,7 @@ final class IdempotentWriteStamper {
 
     /** The operation to execute: the same one, or a copy with the session's data that is valid until the next call. */
     long stamped(long operation) {
-        IdempotentRequest request = call;
+        IdempotencySequencer request = call;
         if (request == null) {
             return operation;
         }
@@ -46,7 +46,7 @@ final class IdempotentWriteStamper {
 
     /** As {@link #stamped(long)}, for operations that are executed as one. */
     OperationBatch stamped(OperationBatch operations) {
-        IdempotentRequest request = call;
+        IdempotencySequencer request = call;
         if (request == null) {
             return operations;
         }

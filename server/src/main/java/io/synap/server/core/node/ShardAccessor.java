@@ -663,7 +663,7 @@ public final class ShardAccessor {
     }
 
     /** Assigns the writes that follow to a request of a session; null: to none. */
-    public void within(@Nullable IdempotentRequest request) {
+    public void within(@Nullable IdempotencySequencer request) {
         session.within(request);
     }
 

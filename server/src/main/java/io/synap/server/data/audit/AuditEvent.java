@@ -1,6 +1,6 @@
 package io.synap.server.data.audit;
 
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -16,15 +16,18 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        GroupRpcCodec.write(out, type);
-        GroupRpcCodec.write(out, user);
-        GroupRpcCodec.write(out, address);
-        GroupRpcCodec.write(out, details);
+        ShardGroupRpcCodec.write(out, type);
+        ShardGroupRpcCodec.write(out, user);
+        ShardGroupRpcCodec.write(out, address);
+        ShardGroupRpcCodec.write(out, details);
     }
 
     static AuditEvent read(DataInputStream in) throws IOException {
         return new AuditEvent(
-                GroupRpcCodec.text(in), GroupRpcCodec.text(in), GroupRpcCodec.text(in), GroupRpcCodec.texts(in));
+                ShardGroupRpcCodec.text(in),
+                ShardGroupRpcCodec.text(in),
+                ShardGroupRpcCodec.text(in),
+                ShardGroupRpcCodec.texts(in));
     }
 
     private static String shorten(String text) {

@@ -1,7 +1,7 @@
 package io.synap.server.data.audit;
 
 import io.synap.protocol.error.SynapException;
-import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -57,7 +57,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private final Thread thread;
 
     /** Null outside a cluster. */
-    private volatile @Nullable GroupRpcClient groups;
+    private volatile @Nullable ShardGroupRpcClient groups;
 
     /** By event, in the order of their first one. Used only on the thread. */
     private final Map<AuditEvent, Repeats> repeated = new LinkedHashMap<>();
@@ -77,7 +77,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     }
 
     /** Exchanges events with the other shard groups; one of them serves the room. */
-    public void connect(GroupRpcClient rpcClient) {
+    public void connect(ShardGroupRpcClient rpcClient) {
         groups = rpcClient;
         rpcClient.on(QUESTION, in -> {
             room.write(AuditEvent.read(in), in.readLong(), in.readLong());
@@ -176,7 +176,7 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         try {
             room.write(event, count, lostBefore);
         } catch (ShardNotServedException away) {
-            GroupRpcClient rpcClient = groups;
+            ShardGroupRpcClient rpcClient = groups;
             if (rpcClient == null) {
                 throw away;
             }

@@ -4,8 +4,8 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.OperationRequester;
@@ -24,14 +24,14 @@ final class CompletionEventForwarder {
     private static final int WRITE = 1;
     private static final int WATCH = 2;
 
-    private final GroupRpcClient rpcClient;
+    private final ShardGroupRpcClient rpcClient;
 
     /** @param accept takes a task of another group; false if too many wait */
-    CompletionEventForwarder(GroupRpcClient rpcClient, Predicate<CompletionEventPublisher.Task> accept) {
+    CompletionEventForwarder(ShardGroupRpcClient rpcClient, Predicate<CompletionEventPublisher.Task> accept) {
         this.rpcClient = rpcClient;
         DataNode node = rpcClient.node();
         rpcClient.on(TASK, in -> {
-            Bytes name = Bytes.of(GroupRpcCodec.bytes(in));
+            Bytes name = Bytes.of(ShardGroupRpcCodec.bytes(in));
             if (!node.engine().shard(HashSlots.shardOf(name.toArray())).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
@@ -51,7 +51,7 @@ final class CompletionEventForwarder {
                 send(redrive.source(), out -> {
                     out.writeByte(WATCH);
                     write(out, redrive.by());
-                    GroupRpcCodec.write(out, redrive.group().toArray());
+                    ShardGroupRpcCodec.write(out, redrive.group().toArray());
                 });
             case CompletionEventPublisher.Task.Stop _ -> {}
         }
@@ -59,7 +59,7 @@ final class CompletionEventForwarder {
 
     private void send(Bytes name, Body task) throws InterruptedException {
         rpcClient.callOwner(name.toArray(), TASK, out -> {
-            GroupRpcCodec.write(out, name.toArray());
+            ShardGroupRpcCodec.write(out, name.toArray());
             task.writeTo(out);
         });
     }
@@ -67,17 +67,17 @@ final class CompletionEventForwarder {
     private static void write(DataOutputStream out, OperationCompletionEvent event) throws IOException {
         out.writeByte(WRITE);
         write(out, event.by());
-        GroupRpcCodec.write(out, event.type());
-        GroupRpcCodec.write(out, event.aggregateType());
-        GroupRpcCodec.write(out, event.aggregateId());
-        GroupRpcCodec.write(out, new JsonObject(event.data()).encode());
+        ShardGroupRpcCodec.write(out, event.type());
+        ShardGroupRpcCodec.write(out, event.aggregateType());
+        ShardGroupRpcCodec.write(out, event.aggregateId());
+        ShardGroupRpcCodec.write(out, new JsonObject(event.data()).encode());
         out.writeBoolean(event.error() != null);
-        GroupRpcCodec.write(out, Objects.requireNonNullElse(event.error(), ""));
+        ShardGroupRpcCodec.write(out, Objects.requireNonNullElse(event.error(), ""));
     }
 
     private static void write(DataOutputStream out, OperationRequester by) throws IOException {
-        GroupRpcCodec.write(out, by.requestId());
-        GroupRpcCodec.write(out, by.userId());
+        ShardGroupRpcCodec.write(out, by.requestId());
+        ShardGroupRpcCodec.write(out, by.userId());
         out.writeBoolean(by.hasRequestRoom());
     }
 
@@ -87,19 +87,19 @@ final class CompletionEventForwarder {
             return new CompletionEventPublisher.Task.Open(name);
         }
         OperationRequester by =
-                new OperationRequester(GroupRpcCodec.text(in), GroupRpcCodec.text(in), in.readBoolean());
+                new OperationRequester(ShardGroupRpcCodec.text(in), ShardGroupRpcCodec.text(in), in.readBoolean());
         if (kind == WATCH) {
             return new CompletionEventPublisher.Task.Watch(
-                    new RedriveCompletionPoller.Watched(by, name, Bytes.of(GroupRpcCodec.bytes(in))));
+                    new RedriveCompletionPoller.Watched(by, name, Bytes.of(ShardGroupRpcCodec.bytes(in))));
         }
         return new CompletionEventPublisher.Task.Write(
                 name,
                 new OperationCompletionEvent(
                         by,
-                        GroupRpcCodec.text(in),
-                        GroupRpcCodec.text(in),
-                        GroupRpcCodec.text(in),
-                        new JsonObject(GroupRpcCodec.text(in)).getMap(),
-                        in.readBoolean() ? GroupRpcCodec.text(in) : null));
+                        ShardGroupRpcCodec.text(in),
+                        ShardGroupRpcCodec.text(in),
+                        ShardGroupRpcCodec.text(in),
+                        new JsonObject(ShardGroupRpcCodec.text(in)).getMap(),
+                        in.readBoolean() ? ShardGroupRpcCodec.text(in) : null));
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.data.completion;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.OperationRequester;
@@ -77,7 +77,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     }
 
     /** Exchanges tasks with the other shard groups, which serve some of the rooms. */
-    public void connect(GroupRpcClient questions) {
+    public void connect(ShardGroupRpcClient questions) {
         relay = new CompletionEventForwarder(questions, task -> !stopped && tasks.offer(task));
     }
 

@@ -3,7 +3,7 @@ package io.synap.server.data.kv;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.value.RequestParameters;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -42,11 +42,11 @@ final class KeyScanFilter {
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        GroupRpcCodec.write(out, pattern);
-        GroupRpcCodec.write(out, prefix);
+        ShardGroupRpcCodec.write(out, pattern);
+        ShardGroupRpcCodec.write(out, prefix);
     }
 
     static KeyScanFilter read(DataInputStream in) throws IOException {
-        return new KeyScanFilter(GroupRpcCodec.text(in), GroupRpcCodec.text(in));
+        return new KeyScanFilter(ShardGroupRpcCodec.text(in), ShardGroupRpcCodec.text(in));
     }
 }

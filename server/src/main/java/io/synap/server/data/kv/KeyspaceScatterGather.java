@@ -4,8 +4,8 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.ScatterGatherNames;
 import io.synap.server.core.node.ShardAccessor;
@@ -50,7 +50,7 @@ public final class KeyspaceScatterGather {
     private KeyspaceScatterGather() {}
 
     /** Lets this group answer the others. */
-    public static void serve(GroupRpcClient questions) {
+    public static void serve(ShardGroupRpcClient questions) {
         questions.onShards(COUNT, (access, shards, question, out) -> out.writeLong(count(access, shards)));
         questions.onShards(FLUSH, (access, shards, question, out) -> {
             access.awaitLogSpace(FLUSH_BYTES);
@@ -64,7 +64,7 @@ public final class KeyspaceScatterGather {
                 count[0] = 1;
             });
             out.writeLong(count[0] * Math.max(1, count(access, shards)));
-            GroupRpcCodec.write(out, key[0]);
+            ShardGroupRpcCodec.write(out, key[0]);
         });
         questions.onShards(SCAN, KeyspaceScatterGather::answerScan);
     }
@@ -107,11 +107,12 @@ public final class KeyspaceScatterGather {
             RandomGenerator random = new SplittableRandom(seed);
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
-            for (DataInputStream answer : shards.ask(RANDOM, -1L, GroupRpcCodec.bytes(out -> out.writeLong(seed)))) {
+            for (DataInputStream answer :
+                    shards.ask(RANDOM, -1L, ShardGroupRpcCodec.bytes(out -> out.writeLong(seed)))) {
                 long count = answer.readLong();
                 sum += count;
                 if (count > 0 && random.nextLong(sum) < count) {
-                    key = Optional.of(Bytes.of(GroupRpcCodec.bytes(answer)));
+                    key = Optional.of(Bytes.of(ShardGroupRpcCodec.bytes(answer)));
                 }
             }
             return key;
@@ -156,9 +157,9 @@ public final class KeyspaceScatterGather {
     /** The next steps of all groups, without gaps. The last one has no keys, and says where the scan continues. */
     private static List<Step> steps(ScatterGather.Shards shards, KeyScanFilter filter, Step from, int limit)
             throws IOException, InterruptedException {
-        byte[] question = GroupRpcCodec.bytes(out -> {
+        byte[] question = ShardGroupRpcCodec.bytes(out -> {
             filter.writeTo(out);
-            GroupRpcCodec.write(out, from.cursor());
+            ShardGroupRpcCodec.write(out, from.cursor());
             out.writeInt(limit);
         });
         List<Step> steps = new ArrayList<>();
@@ -181,7 +182,7 @@ public final class KeyspaceScatterGather {
     private static void answerScan(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
             throws IOException {
         KeyScanFilter filter = KeyScanFilter.read(question);
-        long position = ScanCursorCodec.parse(access, GroupRpcCodec.text(question));
+        long position = ScanCursorCodec.parse(access, ShardGroupRpcCodec.text(question));
         int left = question.readInt();
         int[] visited = {0};
         for (long rest = shards; rest != 0; rest &= rest - 1) {
@@ -214,14 +215,14 @@ public final class KeyspaceScatterGather {
         out.writeUTF(step.cursor());
         out.writeInt(step.keys().size());
         for (Bytes key : step.keys()) {
-            GroupRpcCodec.write(out, key.toArray());
+            ShardGroupRpcCodec.write(out, key.toArray());
         }
     }
 
     private static Step read(DataInputStream in) throws IOException {
         Step step = new Step(in.readByte(), in.readUTF(), new ArrayList<>());
         for (int left = in.readInt(); left > 0; left--) {
-            step.keys().add(Bytes.of(GroupRpcCodec.bytes(in)));
+            step.keys().add(Bytes.of(ShardGroupRpcCodec.bytes(in)));
         }
         return step;
     }

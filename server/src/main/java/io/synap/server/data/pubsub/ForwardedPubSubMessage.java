@@ -1,6 +1,6 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -44,10 +44,10 @@ final class ForwardedPubSubMessage {
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        GroupRpcCodec.write(out, message.channel());
-        GroupRpcCodec.write(out, message.payload());
+        ShardGroupRpcCodec.write(out, message.channel());
+        ShardGroupRpcCodec.write(out, message.payload());
         out.writeBoolean(message.isString());
-        GroupRpcCodec.write(out, message.headers());
+        ShardGroupRpcCodec.write(out, message.headers());
         out.writeLong(message.timeMillis());
         out.writeBoolean(sharded);
     }
@@ -56,10 +56,10 @@ final class ForwardedPubSubMessage {
     static ForwardedPubSubMessage read(DataInputStream in, long id) throws IOException {
         return new ForwardedPubSubMessage(
                 new PubSubMessage(
-                        GroupRpcCodec.bytes(in),
-                        GroupRpcCodec.bytes(in),
+                        ShardGroupRpcCodec.bytes(in),
+                        ShardGroupRpcCodec.bytes(in),
                         in.readBoolean(),
-                        GroupRpcCodec.texts(in),
+                        ShardGroupRpcCodec.texts(in),
                         id,
                         in.readLong(),
                         null),

@@ -1,7 +1,7 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.GroupRpcClient;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.DataInputStream;
@@ -30,20 +30,20 @@ public final class PubSubShardGroupBridge {
     private static final int SENDERS_MAX = 1_024;
 
     private final PubSubService hub;
-    private final GroupRpcClient rpcClient;
+    private final ShardGroupRpcClient rpcClient;
     private final ShardGroupTopology groups;
     private final Map<Integer, PubSubShardGroupOutbox> outboxes = new ConcurrentHashMap<>();
 
     /** The number of the last delivered batch by its sender, the most recent sender last. Guarded by this. */
     private final SequencedMap<Long, Long> delivered = new LinkedHashMap<>();
 
-    private PubSubShardGroupBridge(PubSubService hub, GroupRpcClient rpcClient) {
+    private PubSubShardGroupBridge(PubSubService hub, ShardGroupRpcClient rpcClient) {
         this.hub = hub;
         this.rpcClient = rpcClient;
         this.groups = rpcClient.node().groups();
     }
 
-    public static void connect(PubSubService hub, GroupRpcClient rpcClient) {
+    public static void connect(PubSubService hub, ShardGroupRpcClient rpcClient) {
         PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(hub, rpcClient);
         rpcClient.on(MESSAGES, bridge::receive);
         hub.bridge(bridge);
@@ -110,15 +110,15 @@ public final class PubSubShardGroupBridge {
     static void writePlaces(DataOutputStream out, Map<String, BitSet> places) throws IOException {
         out.writeInt(places.size());
         for (Map.Entry<String, BitSet> each : places.entrySet()) {
-            GroupRpcCodec.write(out, each.getKey());
-            GroupRpcCodec.write(out, each.getValue().toByteArray());
+            ShardGroupRpcCodec.write(out, each.getKey());
+            ShardGroupRpcCodec.write(out, each.getValue().toByteArray());
         }
     }
 
     static Map<String, BitSet> readPlaces(DataInputStream in) throws IOException {
         Map<String, BitSet> places = new HashMap<>();
         for (int left = in.readInt(); left > 0; left--) {
-            places.put(GroupRpcCodec.text(in), BitSet.valueOf(GroupRpcCodec.bytes(in)));
+            places.put(ShardGroupRpcCodec.text(in), BitSet.valueOf(ShardGroupRpcCodec.bytes(in)));
         }
         return places;
     }

@@ -1,6 +1,6 @@
 package io.synap.server.data.pubsub;
 
-import io.synap.server.cluster.sharding.GroupRpcClient;
+import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class PubSubShardGroupOutbox {
     private static final long IDLE_MILLIS = 1_000;
 
     private final PubSubService hub;
-    private final GroupRpcClient rpcClient;
+    private final ShardGroupRpcClient rpcClient;
     private final int group;
     private final BlockingQueue<ForwardedPubSubMessage> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
     private final AtomicLong bytes = new AtomicLong();
@@ -43,7 +43,7 @@ final class PubSubShardGroupOutbox {
     private long batches;
     private boolean answered = true;
 
-    PubSubShardGroupOutbox(PubSubService hub, GroupRpcClient rpcClient, int group) {
+    PubSubShardGroupOutbox(PubSubService hub, ShardGroupRpcClient rpcClient, int group) {
         this.hub = hub;
         this.rpcClient = rpcClient;
         this.group = group;

@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.GlobalStateSync;
-import io.synap.server.cluster.sharding.GroupRpcCodec;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -123,7 +123,7 @@ final class FunctionLibrarySync {
             try {
                 var _ = askOnce(REPLACE, out -> {
                     out.writeUTF(expected);
-                    GroupRpcCodec.write(out, encoded);
+                    ShardGroupRpcCodec.write(out, encoded);
                 });
                 return;
             } catch (SynapException refused) {
@@ -201,7 +201,7 @@ final class FunctionLibrarySync {
         sync.rpc().awaitCommitted();
         return out -> {
             out.writeBoolean(true);
-            GroupRpcCodec.write(out, FunctionLibraryStore.checked(all));
+            ShardGroupRpcCodec.write(out, FunctionLibraryStore.checked(all));
         };
     }
 
@@ -231,7 +231,7 @@ final class FunctionLibrarySync {
     }
 
     private static Map<String, FunctionLibrary> decode(DataInputStream in) throws IOException {
-        return FunctionLibraryStore.decode(ByteBuffer.wrap(GroupRpcCodec.bytes(in)));
+        return FunctionLibraryStore.decode(ByteBuffer.wrap(ShardGroupRpcCodec.bytes(in)));
     }
 
     private static String digest(Map<String, FunctionLibrary> sorted) {

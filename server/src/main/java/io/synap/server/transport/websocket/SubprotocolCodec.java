@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -41,7 +41,7 @@ public interface SubprotocolCodec {
          * @throws SynapException INVALID_ARGUMENT
          */
         @Nullable
-        IdempotentRequest session(IdempotencySessionId current);
+        IdempotencySequencer session(IdempotencySessionId current);
 
         /**
          * The durability that the command's writes need before its reply.

@@ -11,7 +11,7 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
@@ -163,7 +163,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         SubscriptionHandle own = connection.pathSubscription();
         forPath = own != null && commands.commands().find(command) == null;
         SubscriptionHandle.Command ofPath = own != null && forPath ? own.command(command) : null;
-        IdempotentRequest inSession = request.session(session);
+        IdempotencySequencer inSession = request.session(session);
         durability = request.durability();
         published = forPath && connection.dialect() == ApiDialect.SHORT;
         payload = ofPath == null ? request.payload() : request.all();

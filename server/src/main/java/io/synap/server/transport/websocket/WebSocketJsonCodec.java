@@ -8,7 +8,7 @@ import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.BufferedResultEncoder;
@@ -56,7 +56,7 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
         }
 
         @Override
-        public @Nullable IdempotentRequest session(IdempotencySessionId current) {
+        public @Nullable IdempotencySequencer session(IdempotencySessionId current) {
             return CommandEnvelope.session(all);
         }
 

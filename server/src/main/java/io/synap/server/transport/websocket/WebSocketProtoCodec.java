@@ -5,7 +5,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.SubscriptionEvent;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeProtoWriter;
@@ -48,8 +48,8 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
         }
 
         @Override
-        public @Nullable IdempotentRequest session(IdempotencySessionId current) {
-            return request.number() == 0 ? null : new IdempotentRequest(current, request.number(), answeredBelow);
+        public @Nullable IdempotencySequencer session(IdempotencySessionId current) {
+            return request.number() == 0 ? null : new IdempotencySequencer(current, request.number(), answeredBelow);
         }
 
         @Override

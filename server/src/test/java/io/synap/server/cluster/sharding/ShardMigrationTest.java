@@ -417,7 +417,7 @@ class ShardMigrationTest {
         DataNode node = groups.node(2);
         var present = node.groups().scatterGather();
         RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.member(2))), null);
-        GroupRpcServer office = new GroupRpcServer(node, group, TestServer.log(groups.server(2)));
+        ShardGroupRpcServer office = new ShardGroupRpcServer(node, group, TestServer.log(groups.server(2)));
         node.groups().scatterGather(present);
         office.close();
         for (int i = 0; i < 100; i++) {

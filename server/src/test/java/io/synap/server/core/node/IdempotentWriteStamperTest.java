@@ -58,7 +58,7 @@ final class IdempotentWriteStamperTest {
     }
 
     private void within(long number) {
-        access.within(new IdempotentRequest(SESSION, number, 1));
+        access.within(new IdempotencySequencer(SESSION, number, 1));
     }
 
     private static @Nullable ErrorCode refusal(Runnable action) {

@@ -18,7 +18,7 @@ import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
@@ -63,7 +63,7 @@ public final class RespBridgeHandlers {
             long shards,
             boolean expands,
             PendingReply client,
-            @Nullable IdempotentRequest session) {}
+            @Nullable IdempotencySequencer session) {}
 
     RespBridgeHandlers(
             CommandExecutor loop,
@@ -234,7 +234,7 @@ public final class RespBridgeHandlers {
         });
     }
 
-    private @Nullable IdempotentRequest session(CommandSpec spec) {
+    private @Nullable IdempotencySequencer session(CommandSpec spec) {
         return spec.writes() && !access.isInTransaction() ? loop.current().session() : null;
     }
 

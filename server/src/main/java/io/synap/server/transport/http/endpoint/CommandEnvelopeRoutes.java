@@ -10,7 +10,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
-import io.synap.server.core.node.IdempotentRequest;
+import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.security.OperationRequester;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
@@ -47,7 +47,7 @@ public final class CommandEnvelopeRoutes {
         String requestId = given == null ? exchange.requestId() : given;
         exchange.enclosed(requestId);
         String name = JsonObjectReader.of(envelope).text("command");
-        IdempotentRequest session = CommandEnvelope.session(JsonObjectReader.of(envelope));
+        IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
         DurabilityRequirement asked = DurabilityRequirement.of(JsonObjectReader.of(envelope));
         if (!asked.equals(DurabilityRequirement.DEFAULT)) {
             exchange.durability = asked;

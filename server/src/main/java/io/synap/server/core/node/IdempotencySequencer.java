@@ -11,7 +11,7 @@ import io.synap.protocol.operation.IdempotencySessionId;
  * same operations in the same order, so each gets the same number. Confined to its event loop; created each time the
  * request's handler starts.
  */
-public final class IdempotentRequest {
+public final class IdempotencySequencer {
     private final IdempotencySessionId session;
     private final long number;
     private final long answeredBelow;
@@ -21,7 +21,7 @@ public final class IdempotentRequest {
      * @param answeredBelow requests below this number have been answered; 0 if unknown
      * @throws SynapException INVALID_ARGUMENT
      */
-    public IdempotentRequest(IdempotencySessionId session, long number, long answeredBelow) {
+    public IdempotencySequencer(IdempotencySessionId session, long number, long answeredBelow) {
         if (session.isNone()) {
             throw invalid("a request with a number needs the ID of a session");
         }

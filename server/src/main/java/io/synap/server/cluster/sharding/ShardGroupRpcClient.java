@@ -4,7 +4,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.server.cluster.sharding.GroupRpcServer.RpcHandler;
+import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * Sends RPCs to the leaders of shard groups, the own one included, over pooled connections. Thread-safe. RPCs block, so
  * event loops only {@link #start} jobs. A handler's {@link SynapException} is rethrown to the caller.
  */
-public final class GroupRpcClient implements ScatterGather {
+public final class ShardGroupRpcClient implements ScatterGather {
 
     /** Handles a request for some shards of this group. Requests are serialized. */
     @FunctionalInterface
@@ -59,7 +59,7 @@ public final class GroupRpcClient implements ScatterGather {
         void run() throws InterruptedException;
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupRpcClient.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcClient.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long RETRY_MILLIS = 100;
     private static final int IDLE_MAX = 4;
@@ -90,7 +90,7 @@ public final class GroupRpcClient implements ScatterGather {
     /** By the number of the group. */
     private final Map<Integer, LinkedBlockingDeque<ShardLeaderClient>> idle = new ConcurrentHashMap<>();
 
-    GroupRpcClient(
+    ShardGroupRpcClient(
             ShardLeaderClientFactory clients,
             ShardMigrationCommitter writer,
             ExecutorService threads,
@@ -124,7 +124,7 @@ public final class GroupRpcClient implements ScatterGather {
             } catch (SynapException refused) {
                 return out -> {
                     out.writeUTF(refused.code().name());
-                    GroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
+                    ShardGroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
                 };
             }
         });
@@ -210,7 +210,7 @@ public final class GroupRpcClient implements ScatterGather {
         }
         String code = response.readUTF();
         if (!code.isEmpty()) {
-            throw new SynapException(ErrorCode.valueOf(code), GroupRpcCodec.text(response));
+            throw new SynapException(ErrorCode.valueOf(code), ShardGroupRpcCodec.text(response));
         }
         return response;
     }
@@ -325,7 +325,7 @@ public final class GroupRpcClient implements ScatterGather {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             try {
-                return group == 0 ? null : GroupRpcClient.this.call(group, kind, body);
+                return group == 0 ? null : ShardGroupRpcClient.this.call(group, kind, body);
             } catch (RpcRefusedException refused) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "group " + group + ": " + refused.getMessage());
             } catch (IOException unreachable) {
@@ -382,7 +382,7 @@ public final class GroupRpcClient implements ScatterGather {
     /** The threads were shut down before. */
     void close() {
         var _ = jobs.shutdownNow();
-        idle.values().forEach(GroupRpcClient::close);
+        idle.values().forEach(ShardGroupRpcClient::close);
     }
 
     private static void close(LinkedBlockingDeque<ShardLeaderClient> open) {

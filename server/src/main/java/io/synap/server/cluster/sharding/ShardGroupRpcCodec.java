@@ -10,8 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Encodes the variable-length fields of RPCs between shard groups. Stateless. */
-public final class GroupRpcCodec {
-    private GroupRpcCodec() {}
+public final class ShardGroupRpcCodec {
+    private ShardGroupRpcCodec() {}
 
     public static byte[] bytes(Body body) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

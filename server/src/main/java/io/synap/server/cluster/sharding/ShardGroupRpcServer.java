@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Handles the RPCs of other shard groups on the leader, and polls those groups on every member. Thread-safe. */
-public final class GroupRpcServer implements AutoCloseable {
+public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** Handles one kind of request on the leader, on a thread that can block. */
     @FunctionalInterface
@@ -48,7 +48,7 @@ public final class GroupRpcServer implements AutoCloseable {
         Body handle(DataInputStream request) throws IOException, InterruptedException;
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupRpcServer.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcServer.class);
     private static final int REQUESTS_MAX = 64;
 
     /** Those for requests, and a few for each other group. */
@@ -62,7 +62,7 @@ public final class GroupRpcServer implements AutoCloseable {
     private final MigrationTarget migrationTarget;
     private final ShardMigrationScheduler migrations;
     private final TopologyChangeExecutor changes;
-    private final GroupRpcClient rpcClient;
+    private final ShardGroupRpcClient rpcClient;
     private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
     private final Semaphore rpcs = new Semaphore(REQUESTS_MAX);
 
@@ -82,19 +82,19 @@ public final class GroupRpcServer implements AutoCloseable {
     private final Semaphore changed = new Semaphore(0);
 
     /** @param log this member's own log of what was committed */
-    public GroupRpcServer(DataNode node, RaftGroupClient group, OperationLog log) {
+    public ShardGroupRpcServer(DataNode node, RaftGroupClient group, OperationLog log) {
         this(new ShardLeaderClientFactory(node, group), log);
         node.groups().scatterGather(rpcClient);
     }
 
-    private GroupRpcServer(ShardLeaderClientFactory clients, OperationLog log) {
+    private ShardGroupRpcServer(ShardLeaderClientFactory clients, OperationLog log) {
         this.node = clients.node();
         this.clients = clients;
         this.writer = new ShardMigrationCommitter(node);
         this.migrationTarget = new MigrationTarget(node, writer);
         this.migrations = new ShardMigrationScheduler(log, writer, clients, threads);
         this.changes = new TopologyChangeExecutor(clients, writer);
-        this.rpcClient = new GroupRpcClient(clients, writer, threads, handlers::put);
+        this.rpcClient = new ShardGroupRpcClient(clients, writer, threads, handlers::put);
         handlers.put(ShardGroupStatus.REQUEST, request -> this::describe);
         handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
         handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
@@ -106,13 +106,13 @@ public final class GroupRpcServer implements AutoCloseable {
     }
 
     /** For the features of the server. */
-    public GroupRpcClient rpcClient() {
+    public ShardGroupRpcClient rpcClient() {
         return rpcClient;
     }
 
     /** For a spare. It only sends RPCs, so it is never started. */
-    public static GroupRpcServer ofSpare(DataNode node, RaftGroupClient group, OperationLog log) {
-        return new GroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
+    public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient group, OperationLog log) {
+        return new ShardGroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
     }
 
     /** Sets the requirements for a joining group. */
@@ -222,7 +222,7 @@ public final class GroupRpcServer implements AutoCloseable {
         try {
             Body response = handler(in.readUTF(), in.readInt(), in.readInt(), in.readUTF())
                     .handle(in);
-            return GroupRpcCodec.bytes(out -> {
+            return ShardGroupRpcCodec.bytes(out -> {
                 out.writeByte(ShardLeaderClient.OK);
                 response.writeTo(out);
             });
@@ -266,7 +266,7 @@ public final class GroupRpcServer implements AutoCloseable {
 
     private static byte[] failure(int status, Exception reason) {
         try {
-            return GroupRpcCodec.bytes(out -> {
+            return ShardGroupRpcCodec.bytes(out -> {
                 out.writeByte(status);
                 out.writeUTF(String.valueOf(reason.getMessage()));
             });

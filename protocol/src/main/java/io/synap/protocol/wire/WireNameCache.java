@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
  * A cache of command and field names, because the same few names occur repeatedly. Thread-safe: a thread that does not see another
  * thread's entry yet creates the string again.
  */
-final class FieldNameCache {
+final class WireNameCache {
     private static final int KEPT = 1024;
     private static final int KEPT_CHARS_MAX = 40;
     private static final @Nullable String[] ALL = new String[KEPT];
 
-    private FieldNameCache() {}
+    private WireNameCache() {}
 
     /** The name for these bytes; null if it is too long or not ASCII, because such names are not cached. */
     static @Nullable String find(byte[] bytes, int from, int length) {
