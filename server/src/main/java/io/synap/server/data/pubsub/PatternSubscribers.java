@@ -66,6 +66,10 @@ final class PatternSubscribers {
 
     /** By the loop's index; null for a loop without subscriptions. */
     @Nullable
+    LoopPatternSubscriptions[] loops() {
+        return loops;
+    }
+
     @Nullable
     LoopPatternSubscriptions of(PubSubDispatcher loop) {
         @Nullable LoopPatternSubscriptions[] all = loops;

@@ -166,10 +166,6 @@ public final class StreamIdCodec {
         return byMillis != 0 ? byMillis : Long.compareUnsigned(sequence, otherSequence);
     }
 
-    private static int digits(long number) {
-        return number >= 0 ? RespText.length(number) : RespText.length(Long.divideUnsigned(number, 10)) + 1;
-    }
-
     /** Writes an id and returns the address after it. */
     public static long put(long target, long millis, long sequence) {
         return putPart(putMillis(target, millis), sequence);
