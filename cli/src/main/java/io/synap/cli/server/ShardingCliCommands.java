@@ -65,9 +65,9 @@ final class ShardingCliCommands {
 
     /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
     private static int takeOver(CliInvocation run) throws Exception {
-        String question = "Give up the data of all shards that no running group has, and let group %s serve them?";
-        if (ConfirmationPrompt.canAsk(run)
-                && !ConfirmationPrompt.isConfirmed(run, question.formatted(run.get(GROUP)))) {
+        String question = "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
+                + " serve them?";
+        if (ConfirmationPrompt.canAsk(run) && !ConfirmationPrompt.isConfirmed(run, question)) {
             return ExitCodes.NEGATIVE;
         }
         return done(result -> "shards taken over: " + result.get("shards").integer())
