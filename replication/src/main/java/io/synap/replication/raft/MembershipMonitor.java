@@ -27,6 +27,7 @@ final class MembershipMonitor implements Closeable {
     private static final int CLUSTER_ID_CHECKS = 15;
     private static final long CHECK_SECONDS = 2;
     private static final int CHECKS_PER_SAVE = 5;
+    private static final int ROLLBACK_CHECK_ATTEMPTS = 3;
 
     private final RaftGroupClient group;
     private final RaftServer server;
@@ -69,7 +70,12 @@ final class MembershipMonitor implements Closeable {
         // At the same time, because each waits for members that do not answer.
         CompletableFuture<Map<String, RaftGroupId>> ids =
                 CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
-        matchIndexes.exchangeWithOthers(group, self);
+        // On a loaded machine, the first RPCs of a process can time out. A member that is down refuses at once.
+        for (int attempt = 1;
+                !matchIndexes.exchangeWithOthers(group, self) && attempt < ROLLBACK_CHECK_ATTEMPTS;
+                attempt++) {
+            LOG.debug("no member answers the rollback check; retrying");
+        }
         checkFence(ids.join());
         if (RaftNode.storedMembers(promotion.directory(), group.raft().getGroupId())
                 .isEmpty()) {

@@ -50,14 +50,11 @@ class ClusterAccountsTest {
                         "tls.key=" + authority.file("server.key"),
                         "tls.primary_ca=" + authority.authority());
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
-            awaitLeader(http, members.get(0));
+            int leader = awaitLeader(http, members.get(0));
             assertThat(ask(http, members.get(0), "PUT", "/api/v1/kv/a?raw=true", "", "1")
                             .statusCode())
                     .isEqualTo(201);
-            String status =
-                    ask(http, members.get(0), "GET", "/api/v1/cluster", "", "").body();
-            int leader = Integer.parseInt(
-                    JSON.readTree(status).path("leader").textValue().substring(1));
+
             int other = (leader + 1) % ClusterProcesses.COUNT;
             String user = "{\"username\":\"root\",\"password\":\"a long password\",\"roles\":[\"admin\"]}";
             assertThat(ask(http, members.get(other), "POST", "/auth/users", "", user)
@@ -109,10 +106,19 @@ class ClusterAccountsTest {
         }
     }
 
-    /** The members listen before they have elected a leader. */
-    private static void awaitLeader(HttpClient http, ServerProcess member) {
+    /** The members listen before they have elected a leader, and a status fails if TLS handshakes take over a second. */
+    private static int awaitLeader(HttpClient http, ServerProcess member) {
         Eventually.holds(() ->
                 ask(http, member, "PUT", "/api/v1/kv/elected?raw=true", "", "1").statusCode() < 300);
+        String[] leader = {""};
+        Eventually.holds(() -> {
+            leader[0] = JSON.readTree(
+                            ask(http, member, "GET", "/api/v1/cluster", "", "").body())
+                    .path("leader")
+                    .asText();
+            return !leader[0].isEmpty();
+        });
+        return Integer.parseInt(leader[0].substring(1));
     }
 
     private static HttpResponse<String> ask(

@@ -7,6 +7,7 @@ import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -117,6 +118,20 @@ class ClusterLostFolderTest {
         members.write("b", "2");
         assertNothingIsLost();
         assertThat(members.get(forgetful).log()).contains("joins the cluster again", ROLLED_BACK);
+    }
+
+    @Test
+    void aRollbackIsDetectedAfterTheFirstRpcHasTimedOut() throws Exception {
+        members.get(complete).kill();
+        putBack();
+        members.start(behind);
+        members.get(behind).pause();
+        CompletableFuture<Void> start = CompletableFuture.runAsync(
+                () -> members.start(forgetful, "logging.levels={io.synap.replication.raft.MembershipMonitor: debug}"));
+        Eventually.until(() -> start.isDone() || members.get(forgetful).log().contains("rollback check; retrying"));
+        members.get(behind).resume();
+
+        assertThatThrownBy(start::join).hasMessageContaining(ROLLED_BACK);
     }
 
     @Test
