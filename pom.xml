@@ -46,7 +46,7 @@
     <test.optimization>1</test.optimization>
     <!-- The server runs with this collector too. A small young generation and huge pages save page faults. -->
     <test.options>-Xmx512m -Xmn64m -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:TieredStopAtLevel=${test.optimization} -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.options>
-    <!-- The tags of the later tiers of tests; see docs/testing.md. -->
+    <!-- The tags of the later tiers of tests; see docs/internals/testing.md. -->
     <excludedGroups>ci,nightly</excludedGroups>
     <!-- Random tests repeat the same histories, except in .ci/nightly. -->
     <synap.seed>1</synap.seed>

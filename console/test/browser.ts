@@ -66,7 +66,7 @@ export async function shows(place: Locator, text: string | RegExp): Promise<void
  */
 export async function checkView(page: Page, screenshot?: string): Promise<void> {
   if (screenshot && process.env.SCREENSHOTS) {
-    await page.screenshot({ path: fileURLToPath(new URL(`../../docs/console/${screenshot}.png`, import.meta.url)) });
+    await page.screenshot({ path: fileURLToPath(new URL(`../../docs/get-started/console/${screenshot}.png`, import.meta.url)) });
   }
   expect(await violations(page)).toEqual([]);
   await look(page, 'dark', NARROW);

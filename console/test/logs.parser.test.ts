@@ -85,7 +85,7 @@ test('the browser parses the cases of every format as the server does', ONCE_MOR
   const cases = javaCases();
   const formats = await compare(page, 'Europe/Berlin', { cases: text([...cases, ...damaged(cases)]) });
 
-  const manual = readFileSync(join(CHECKOUT, 'docs/log-formats.md'), 'utf8');
+  const manual = readFileSync(join(CHECKOUT, 'docs/reference/log-formats.md'), 'utf8');
   const section = manual.split('## ').find((each) => each.includes('| `log4j`')) ?? '';
   const documented = [...section.matchAll(/^\| `(\w+)`/gm)].map(([, name = '']) => name);
   expect(documented).toContain('log4j');

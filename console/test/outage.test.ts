@@ -16,7 +16,7 @@ const row = (page: Page, text: string) => page.getByRole('row').filter({ hasText
 
 test('the recipe leads from the archive to a shared report', { timeout: 900_000 }, async ({ page }) => {
   const ofNpm = Object.entries(process.env).filter(([name]) => /^npm_config_(registry|cache)$|_proxy$/i.test(name));
-  const recipe = new Recipe(`${CHECKOUT}/docs/recipes/outage.md`, OUTAGE_FOLDER!, Number(PORT), {
+  const recipe = new Recipe(`${CHECKOUT}/docs/guides/recipes/outage.md`, OUTAGE_FOLDER!, Number(PORT), {
     ...(Object.fromEntries(ofNpm) as Record<string, string>),
     ...{ CHECKOUT, PATH, HOME, npm_config_prefer_offline: 'true' },
     // The servers end before the optimizing compiler pays.

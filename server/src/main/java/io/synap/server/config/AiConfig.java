@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code logs.ai}. */
-@ConfigSection("Providers of AI models, which explain logs; see docs/ai.md.")
+@ConfigSection("Providers of AI models, which explain logs; see docs/guides/logs/ai-providers.md.")
 public record AiConfig(
         @Setting(value = "{}", about = "Providers that projects may choose, by name; {} declares none.")
         Map<String, AiProvider> providers,

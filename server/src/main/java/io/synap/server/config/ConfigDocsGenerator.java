@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Generates {@code config.yml} and {@code docs/configuration.md} from the settings. */
+/** Generates {@code config.yml} and {@code docs/reference/configuration.md} from the settings. */
 final class ConfigDocsGenerator {
     private static final String INTRODUCTION = """
         # Configuration
@@ -68,7 +68,7 @@ final class ConfigDocsGenerator {
     /** A file that contains every setting with its default. */
     String yaml() {
         StringBuilder text = new StringBuilder();
-        text.append("# Every setting of Synap with its default: see docs/configuration.md.\n");
+        text.append("# Every setting of Synap with its default: see docs/reference/configuration.md.\n");
         text.append("# Generated from the settings' declarations; a test compares.\n");
         catalogue.sections().forEach((path, about) -> yamlSection(text, path, about));
         return text.toString();

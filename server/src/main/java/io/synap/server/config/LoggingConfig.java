@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code logging}. */
-@ConfigSection("The server's log; see docs/server-log.md.")
+@ConfigSection("The server's log; see docs/operations/server-log.md.")
 public record LoggingConfig(
         @Setting(value = "info", live = true, about = "Minimum level that is logged.")
         LogLevel level,

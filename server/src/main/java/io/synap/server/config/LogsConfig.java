@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** The section {@code logs}: log analysis. The server's own log is {@link LoggingConfig}. */
-@ConfigSection("Log analysis: the logs of other programs; see docs/logs.md.")
+@ConfigSection("Log analysis: the logs of other programs; see docs/guides/logs/README.md.")
 public record LogsConfig(
         @Setting(value = "true", about = "Accept and analyse logs. Nothing runs until it is used.")
         boolean enabled,

@@ -43,7 +43,7 @@ public record PubSubConfig(
                 live = true,
                 replicated = true,
                 about = "Which keyspace notifications are published, with the letters of Redis: K to channels of keys,"
-                        + " E to channels of events, and kinds of events; see docs/notifications.md.")
+                        + " E to channels of events, and kinds of events; see docs/guides/keyspace-notifications.md.")
         String notifyKeyspaceEvents) {
 
     /** The size that {@code message_bytes_max} stands for. A message is on the heap, and its JSON can be six times as large. */

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code realtime}: namespaces and hooks. */
-@ConfigSection("Namespaces of rooms and channels, and calls to the backend of an application; see docs/realtime.md.")
+@ConfigSection("Namespaces of rooms and channels, and calls to the backend of an application; see docs/guides/namespaces.md.")
 public record RealtimeConfig(
         @Setting(value = "{}", about = "Defaults and rules of rooms and channels, by the prefix of their names.")
         Map<String, Map<String, String>> namespaces,

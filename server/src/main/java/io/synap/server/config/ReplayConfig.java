@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.List;
 
 /** The section {@code replay}: snapshots of requests, and their replay. */
-@ConfigSection("Snapshots of requests, and their replay; see docs/api-replay.md.")
+@ConfigSection("Snapshots of requests, and their replay; see docs/guides/api-monitoring/replay.md.")
 public record ReplayConfig(
         @Setting(
                 value = "[]",

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code monitor.windows}. */
-@ConfigSection("The windows into which the records are folded; see docs/api-metrics.md.")
+@ConfigSection("The windows into which the records are folded; see docs/guides/api-monitoring/metrics.md.")
 public record WindowsConfig(
         @Setting(value = "10", range = "1..30", about = "Minutes after its start for which a request still counts.")
         int graceMinutes,

@@ -25,7 +25,7 @@ class ConfigDocsGeneratorTest {
 
     @Test
     void committedReferenceIsTheGeneratedOne() throws IOException {
-        compare(PROJECT.resolve("docs/configuration.md"), reference.markdown());
+        compare(PROJECT.resolve("docs/reference/configuration.md"), reference.markdown());
     }
 
     @Test

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Encodes records as one event; docs/data-format.md has the format, and {@link RequestRecordDecoder} reads it. A record has only the
+ * Encodes records as one event; docs/internals/data-format.md has the format, and {@link RequestRecordDecoder} reads it. A record has only the
  * fields in which it differs from the one before, and texts that many requests share are written once. Confined to one thread.
  */
 public final class RequestRecordEncoder {

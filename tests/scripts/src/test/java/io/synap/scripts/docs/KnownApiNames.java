@@ -43,7 +43,7 @@ final class KnownApiNames {
                 .collect(Collectors.toSet());
         settings = found(
                         "(?m)^\\| `([a-z_]+\\.[a-z_.0-9]+)`",
-                        MarkdownPage.read("docs/configuration.md").prose())
+                        MarkdownPage.read("docs/reference/configuration.md").prose())
                 .collect(Collectors.toSet());
         Pattern.compile("__synap_at \"([^\"]*)\" \\w+' (?:-s \\S+ )?-([al]) (\\S+)")
                 .matcher(shell.run("./synap completion fish").printed())

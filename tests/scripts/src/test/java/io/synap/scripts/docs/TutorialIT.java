@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Types every command of the README and docs/tutorial.md from top to bottom, and compares what is printed. */
+/** Types every command of the README and docs/get-started/tutorial.md from top to bottom, and compares what is printed. */
 @Tag("ci")
 final class TutorialIT {
     private static final String RESTART = "start it again";
@@ -21,16 +21,16 @@ final class TutorialIT {
         CheckoutProcessRunner.require("redis-cli");
         Path folder = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "tutorial")
                 .toAbsolutePath();
-        String[] parts = Files.readString(CheckoutProcessRunner.CHECKOUT.resolve("docs/tutorial.md"))
+        String[] parts = Files.readString(CheckoutProcessRunner.CHECKOUT.resolve("docs/get-started/tutorial.md"))
                 .split(RESTART, -1);
         assertThat(parts).hasSize(2);
-        MarkdownPage tutorial = MarkdownPage.of("docs/tutorial.md", parts[0]);
+        MarkdownPage tutorial = MarkdownPage.of("docs/get-started/tutorial.md", parts[0]);
         assertThat(tutorial.blocks().stream().flatMap(block -> block.typed().stream()))
                 .hasSizeGreaterThan(15);
 
         // A reader comes from the README, with the same data.
         type(folder, List.of(MarkdownPage.read("README.md"), tutorial));
-        type(folder, List.of(MarkdownPage.of("docs/tutorial.md after the restart", parts[1])));
+        type(folder, List.of(MarkdownPage.of("docs/get-started/tutorial.md after the restart", parts[1])));
     }
 
     private static void type(Path folder, List<MarkdownPage> pages) throws IOException {
