@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** The code examples in comments and documents compile with this module. */
 final class ExamplesTest {
     private static final Path SOURCES = Path.of("src/main/java");
-    private static final Path DOCUMENTS = Path.of("../docs");
+    private static final Path DOCUMENTS = Path.of("../docs/clients");
     /** This document uses classes of the server, which this module does not depend on. */
-    private static final String EMBEDDED = "client-java-embedded.md";
+    private static final String EMBEDDED = "java-embedded.md";
 
     @TempDir
     private Path classes;
@@ -41,7 +41,7 @@ final class ExamplesTest {
 
     @Test
     void examplesInDocumentsCompile() throws IOException {
-        List<DocCodeExample> examples = DocCodeExample.inDocuments(DOCUMENTS, "client-java").stream()
+        List<DocCodeExample> examples = DocCodeExample.inDocuments(DOCUMENTS, "java").stream()
                 .filter(each -> !each.place().startsWith(EMBEDDED))
                 .toList();
         assertThat(examples).isNotEmpty();
@@ -50,7 +50,7 @@ final class ExamplesTest {
 
     @Test
     void anExampleThatIsWrongIsFound() throws IOException {
-        Path document = Files.writeString(classes.resolve("client-java.md"), """
+        Path document = Files.writeString(classes.resolve("java.md"), """
             Text.
 
             ```java
@@ -58,10 +58,10 @@ final class ExamplesTest {
             ```
             """);
         assertThat(document).exists();
-        assertThat(wrongIn(DocCodeExample.inDocuments(classes, "client-java")))
+        assertThat(wrongIn(DocCodeExample.inDocuments(classes, "java")))
                 .singleElement()
                 .asString()
-                .startsWith("client-java.md:3")
+                .startsWith("java.md:3")
                 .contains("incompatible types");
     }
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.TestInstance;
 final class ExamplesIT {
     /** The recipe of the outage needs the package, so {@code packaging/test outage} runs it. */
     private static final Pattern RUN =
-            Pattern.compile("docs/(recipes/(?!outage)|moving-from-|client-typescript|client-python).*");
+            Pattern.compile("docs/(guides/recipes/(?!outage)|get-started/migrate-from-|clients/(typescript|python)).*");
 
     private static final Pattern PROGRAM = Pattern.compile("\\b(node|python3|curl|redis-cli|logger)(?= )");
     private static final int SYSLOG_PORT = 5140;
