@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code logs.ai}. */
-@ConfigSection("Providers of AI models, which explain logs; see docs/guides/logs/ai-providers.md.")
+@ConfigSection("LLM providers for log analysis; see docs/guides/logs/ai-providers.md.")
 public record AiConfig(
         @Setting(value = "{}", about = "Providers that projects may choose, by name; {} declares none.")
         Map<String, AiProvider> providers,
@@ -15,7 +15,7 @@ public record AiConfig(
         @Setting(
                 value = "[]",
                 form = "a list of providers, such as [local, 'openai:gpt-4o-mini']",
-                about = "Providers of a project that has chosen none, in their order; [] sends its logs nowhere.")
+                about = "Default provider fallback order of a project; [] sends its logs nowhere.")
         List<String> defaultProviders,
 
         @Setting(
@@ -25,10 +25,7 @@ public record AiConfig(
                 about = "Loopback, link-local or other special addresses to which the name of a provider may resolve.")
         List<String> specialAddresses,
 
-        @Setting(
-                value = "60000",
-                range = "1..600000",
-                about = "Time that a provider has for all attempts of an answer.")
+        @Setting(value = "60000", range = "1..600000", about = "Timeout for all attempts at one provider.")
         int timeoutMillis,
 
         @Setting(value = "3", range = "1..10", about = "Maximum number of attempts at one provider.")
@@ -37,19 +34,16 @@ public record AiConfig(
         @Setting(
                 value = "500",
                 range = "0..60000",
-                about = "Longest wait before the second attempt; it doubles for each.")
+                about = "Maximum backoff before the first retry; it doubles with each retry.")
         int retryDelayMillis,
 
-        @Setting(
-                value = "5",
-                range = "1..1000",
-                about = "Failures in a row that open the circuit breaker of a provider.")
+        @Setting(value = "5", range = "1..1000", about = "Consecutive failures that open a provider's circuit breaker.")
         int breakerFailures,
 
         @Setting(value = "30", range = "1..86400", about = "Time for which an open circuit breaker refuses calls.")
         int breakerSeconds,
 
-        @Setting(value = "3600", range = "1..2592000", about = "Time for which an answer is cached.")
+        @Setting(value = "3600", range = "1..2592000", about = "TTL of a cached answer.")
         int cacheSeconds,
 
         @Setting(value = "1000", range = "0..1000000", about = "Maximum number of cached answers; 0 caches none.")

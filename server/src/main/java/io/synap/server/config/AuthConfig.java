@@ -5,13 +5,13 @@ import java.util.Optional;
 /** The section {@code auth}: who may use the server. */
 @ConfigSection("Users, API keys and tokens.")
 public record AuthConfig(
-        @Setting(value = "true", about = "Ask clients who they are, as soon as there is an account.")
+        @Setting(value = "true", about = "Require authentication as soon as an account exists.")
         boolean enabled,
 
         @Setting(
                 value = "auto",
-                about = "File with a key that has all rights; auto takes the key from the environment variable"
-                        + " SYNAP_AUTH_ADMIN_KEY, if there is one.")
+                about = "File with the administrator API key; auto takes the key from the environment variable "
+                        + "SYNAP_AUTH_ADMIN_KEY, if there is one.")
         Optional<String> adminKeyFile,
 
         @Setting(
@@ -20,17 +20,13 @@ public record AuthConfig(
                         + " when it is missing.")
         Optional<String> tokenSecretFile,
 
-        @Setting(
-                value = "3600",
-                range = "1..31536000",
-                about = "Seconds that a token is valid if the request does not say it.")
+        @Setting(value = "3600", range = "1..31536000", about = "Default token TTL in seconds.")
         int tokenSeconds,
 
         @Setting(
                 value = "86400",
                 range = "1..31536000",
-                about = "Maximum number of seconds that a token may be valid, also one that another program has"
-                        + " signed.")
+                about = "Maximum token TTL in seconds, also for tokens that another program has signed.")
         int tokenSecondsMax,
 
         @Setting(value = "synap-audit", about = "Room with the audit log, which only administrators can read.")

@@ -3,9 +3,9 @@ package io.synap.server.config;
 import java.util.List;
 
 /** The section {@code cluster}: Raft consensus on every write. */
-@ConfigSection("Servers that agree on every write, so that one of them can fail.")
+@ConfigSection("High availability: Raft consensus on every write, with automatic failover.")
 public record ClusterConfig(
-        @Setting(value = "false", about = "Be a member of a cluster.")
+        @Setting(value = "false", about = "Run as a cluster member.")
         boolean enabled,
 
         @Setting(
@@ -19,35 +19,35 @@ public record ClusterConfig(
                 value = "[]",
                 pattern = ClusterConfig.NAME + "@.+:[0-9]{1,5}",
                 form = "a list of NAME@HOST:PORT, such as ['n1@db1:15700', 'n2@db2:15700', 'n3@db3:15700']",
-                about = "All members, with the addresses where they reach each other; the same list on each of them.")
+                about = "All members with their Raft addresses; the same list on every member.")
         List<String> nodes,
 
-        @Setting(value = "127.0.0.1", about = "Address to listen on for the other members.")
+        @Setting(value = "127.0.0.1", about = "Listen address for Raft.")
         String host,
 
         @Setting(
                 value = "lease",
-                about = "When the leader answers reads: at once if a majority has just confirmed a write, or always"
-                        + " after a majority was asked.")
+                about = "How the leader makes reads linearizable: by its leader lease, or by a quorum round trip "
+                        + "for every read.")
         ReadProof confirm,
 
         @Setting(
                 value = "false",
-                about = "Let the cluster begin with the data of this server. The other members must be empty, and copy"
-                        + " it.")
+                about = "Bootstrap the cluster from this server's data. The other members must be empty, and "
+                        + "replicate it.")
         boolean keepData,
 
         @Setting(
                 value = "false",
-                about = "Stand by as a replica, and vote only instead of a lost voter. Without it, a server stands by"
-                        + " only if five vote.")
+                about = "Join as a non-voting spare that is promoted to replace a failed voter. Otherwise a "
+                        + "server is a spare only if there are five voters.")
         boolean spare,
 
         @Setting(
                 value = "600",
                 range = "0..2147483647",
-                about = "Seconds for which a voter has not answered the leader when this server, as a spare, replaces"
-                        + " it; at least 5 are used. 0: never.")
+                about = "Seconds that a voter must be unreachable before this spare replaces it; at least 5 are "
+                        + "used. 0: never.")
         int replaceAfterSeconds) {
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
 }

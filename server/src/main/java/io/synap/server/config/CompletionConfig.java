@@ -6,7 +6,7 @@ public record CompletionConfig(
         @Setting(value = "1000", range = "1..1000000", about = "Maximum number of events in one of these rooms.")
         int eventsMax,
 
-        @Setting(value = "86400", range = "1..31536000", about = "Seconds that an event is kept.")
+        @Setting(value = "86400", range = "1..31536000", about = "Event retention in seconds.")
         int ageSeconds,
 
         @Setting(

@@ -17,7 +17,7 @@ final class ConfigDocsGenerator {
         3. the file named by `--config FILE` or `SYNAP_CONFIG`, else `./config.yml`
         4. the default
 
-        [`config.yml`](../config.yml) contains every setting with its default. Your file only needs the settings that you change.
+        [`config.yml`](../../config.yml) contains every setting with its default. Your file only needs the settings that you change.
 
         | value | forms |
         |---|---|
@@ -52,7 +52,7 @@ final class ConfigDocsGenerator {
           file again. Both use the setting's name in Redis.
         - `PUT /api/v1/config/NAME` with `{"value": "…"}` does the same by the name on this page, on the server that gets the request.
 
-        In a cluster, a change of a setting marked *replicated* [holds on all members](cluster-state.md#settings), also after a
+        In a cluster, a change of a setting marked *replicated* [holds on all members](../concepts/cluster-state.md#settings), also after a
         restart or a reload.
 
         `./synap config show` lists the settings in force with the file and line, variable or option that they come from.

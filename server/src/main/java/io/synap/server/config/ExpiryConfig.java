@@ -1,13 +1,13 @@
 package io.synap.server.config;
 
 /** The section {@code expiry}: how expired keys are removed. */
-@ConfigSection("Expiry. Expired keys are invisible at once; this process frees their memory, and ends leases,"
-        + " delays and retention.")
+@ConfigSection("Active TTL expiry. Expired keys are invisible at once; this process frees their memory, "
+        + "and ends leases, delays and retention.")
 public record ExpiryConfig(
         @Setting(
                 value = "10",
                 range = "1..60000",
-                about = "Milliseconds between two rounds; a lease or delay can end this much too late.")
+                about = "Milliseconds between expiry cycles; a lease or delay can end this much too late.")
         int intervalMillis,
 
         @Setting(

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code feed}: the change feed and watched keys. */
-@ConfigSection("The change feed and the watching of keys, which read the operation log.")
+@ConfigSection("The change feed (change data capture) and key watches, which read the write-ahead log.")
 public record FeedConfig(
         @Setting(
                 value = "10000",

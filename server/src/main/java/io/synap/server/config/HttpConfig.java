@@ -12,8 +12,8 @@ public record HttpConfig(
 
         @Setting(
                 value = "127.0.0.1",
-                about = "Address to listen on. An address that is not loopback needs a user, an API key or"
-                        + " auth.enabled: false.")
+                about = "Listen address. An address that is not loopback needs a user, an API key or "
+                        + "auth.enabled: false.")
         String host,
 
         @Setting(value = "15500", range = "0..65535", about = "Port; 0 selects a free port.")
@@ -34,10 +34,7 @@ public record HttpConfig(
                 about = "Maximum size of all request headers; larger ones are answered with 431.")
         long headerBytesMax,
 
-        @Setting(
-                value = "60",
-                range = "0..86400",
-                about = "Seconds without data after which a connection is closed; 0: never.")
+        @Setting(value = "60", range = "0..86400", about = "Idle timeout of a connection in seconds; 0: none.")
         int idleTimeoutSeconds,
 
         @Setting(
@@ -51,15 +48,15 @@ public record HttpConfig(
                 pattern = HttpConfig.ORIGIN,
                 form = "a list of loopback and of origins as browsers send them, such as"
                         + " [loopback, https://app.example.com, https://*.example.org]",
-                about = "Origins of web pages that can use HTTP, server-sent events and WebSockets; loopback allows"
-                        + " pages served by this machine on any port, [] allows none.")
+                about = "CORS origins that can use HTTP, server-sent events and WebSockets; loopback allows pages"
+                        + " served by this machine on any port, [] allows none.")
         List<String> allowedOrigins,
 
         @Setting(
                 value = "[]",
                 pattern = "(\\*\\.)?[a-z0-9_-]+(\\.[a-z0-9_-]+)*",
                 form = "a list of names in lower case, without ports, such as [synap, '*.synap.svc']",
-                about = "Names by which clients reach the server, besides localhost, on any port.")
+                about = "Allowed values of the Host header besides localhost, on any port.")
         List<String> serverNames,
 
         @Setting(
@@ -67,16 +64,14 @@ public record HttpConfig(
                 pattern = "(?!http://[^/]*:80(/|$)|https://[^/]*:443(/|$))https?://([a-z0-9._-]+|\\[[0-9a-f:.]+])"
                         + "(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?",
                 form = "an address in lower case and without the default port, such as https://logs.example.com",
-                about = "Address at which people reach the server, for the links that it returns; auto uses that of"
-                        + " each request.")
+                about = "Public base URL for the links that the server returns; auto uses that of each request.")
         Optional<String> publicUrl,
 
         @Setting(
                 value = "[]",
                 pattern = HttpConfig.NETWORK,
                 form = "a list of IP addresses and networks, such as [127.0.0.1, 10.0.0.0/8, 'fd00::/8']",
-                about = "Proxies that are believed when they name the client of a request, in X-Forwarded-For or"
-                        + " Forwarded.")
+                about = "Trusted reverse proxies, whose X-Forwarded-For or Forwarded header names the client.")
         List<String> trustedProxies) {
     /** The form that browsers send: lower case, without a path and without the default port. */
     static final String ORIGIN = "loopback"

@@ -9,19 +9,19 @@ public record JobsConfig(
                 value = "[]",
                 pattern = "[^\\s/@]+",
                 form = "a list of hosts, such as [hooks.example.com, 10.0.0.7:8080]",
-                about = "Hosts that the webhooks of jobs may call; [] allows none.")
+                about = "Hosts that job webhooks may call; [] allows none.")
         List<String> webhookHosts,
 
         @Setting(
                 value = "5000",
                 range = "1..20000",
-                about = "Jobs of one type that have not ended; applies when a type is created or changed.")
+                about = "Maximum number of unfinished jobs per type; applies when a type is created or changed.")
         int waitingMax,
 
         @Setting(
                 value = "1000",
                 range = "1..10000",
-                about = "Ended jobs of one type that the history keeps, and as many dead ones.")
+                about = "Finished jobs that the history keeps per type, and as many dead jobs.")
         int historyMax,
 
         @Setting(

@@ -1,8 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code limits}: limits of requests and stored objects. */
-@ConfigSection("Limits of requests and of stored objects. A request above a limit is refused with an error"
-        + " that names it.")
+@ConfigSection("Request and storage limits. A request above a limit is refused with an error that names " + "it.")
 public record LimitsConfig(
         @Setting(value = "32mb", range = "1kb..64mb", about = "Maximum size of a value.")
         long valueBytesMax,
@@ -14,16 +13,10 @@ public record LimitsConfig(
                         + " calculates or moves; 0: 256mb, or 128mb if memory.max is below 1gb.")
         long transactionBytesMax,
 
-        @Setting(
-                value = "1048576",
-                range = "16..1048576",
-                about = "Maximum number of arguments of a command of the Redis protocol.")
+        @Setting(value = "1048576", range = "16..1048576", about = "Maximum number of arguments of a RESP command.")
         int argumentsMax,
 
-        @Setting(
-                value = "64kb",
-                range = "64..1mb",
-                about = "Maximum length of an inline command and of a header line of the Redis protocol.")
+        @Setting(value = "64kb", range = "64..1mb", about = "Maximum length of a RESP inline command or header line.")
         long inlineBytesMax,
 
         @Setting(
@@ -41,7 +34,7 @@ public record LimitsConfig(
         @Setting(
                 value = "300000",
                 range = "1000..3600000",
-                about = "Maximum milliseconds that an HTTP request can wait for a message or an event.")
+                about = "Maximum long-polling timeout of an HTTP request, in milliseconds.")
         int waitMillisMax,
 
         @Setting(

@@ -30,19 +30,16 @@ public record LoggingConfig(
         @Setting(
                 value = "100mb",
                 range = "64kb..1tb",
-                about = "Size at which the file is compressed and the next one is started; also done every day.")
+                about = "Size at which the file is rotated and compressed; it is also rotated daily.")
         long fileBytesMax,
 
-        @Setting(
-                value = "30",
-                range = "0..36500",
-                about = "Days after which compressed files are deleted; 0 for never.")
+        @Setting(value = "30", range = "0..36500", about = "Retention of rotated files in days; 0 for no limit.")
         int filesDaysMax,
 
         @Setting(
                 value = "1gb",
                 range = "64kb..64tb",
-                about = "Maximum size of all compressed files; the oldest ones are deleted.")
+                about = "Maximum size of all rotated files; the oldest ones are deleted.")
         long filesBytesMax,
 
         @Setting(
@@ -55,6 +52,6 @@ public record LoggingConfig(
 
         @Setting(
                 value = "auto",
-                about = "File with the value of the header Authorization for the collector, such as a Bearer token;"
-                        + " auto sends none.")
+                about = "File with the Authorization header for the collector, such as a Bearer token; auto sends"
+                        + " none.")
         Optional<String> authorizationFile) {}

@@ -14,7 +14,7 @@ public record LogsConfig(
         @Setting(
                 value = "1",
                 range = "0..64",
-                about = "Threads that parse and mine; 0 leaves that to separate workers.")
+                about = "Threads for log parsing and pattern mining; 0 leaves that to separate workers.")
         int workerThreads,
 
         @Setting(
@@ -26,10 +26,11 @@ public record LogsConfig(
         @Setting(
                 value = "auto",
                 range = "1mb..64tb",
-                about = "Stored data of one project, whatever its retention; auto is half of logs.stored_bytes_max.")
+                about = "Storage quota of a project, whatever its retention; auto is half of "
+                        + "logs.stored_bytes_max.")
         OptionalLong projectBytesMax,
 
-        @Setting(value = "{}", about = "Values that replace logs.project_bytes_max, by project; {} has none.")
+        @Setting(value = "{}", about = "Overrides of logs.project_bytes_max, by project; {} has none.")
         Map<String, Long> projectCeilings,
 
         @Setting(
@@ -47,20 +48,20 @@ public record LogsConfig(
         @Setting(
                 value = "48mb",
                 range = "0..64gb",
-                about = "Heap for the vectors of patterns, for semantic search; at most 1/3 of"
-                        + " logs.heap_bytes_max.")
+                about = "Heap for pattern embeddings, for semantic search; at most 1/3 of logs.heap_bytes_max.")
         long vectorBytesMax,
 
         @Setting(
                 value = "20000",
                 range = "0..1000000",
-                about = "Entries of the knowledge base in all projects, half in one; each takes about 1 KB of heap.")
+                about = "Maximum knowledge base entries in all projects, half in one; each takes about 1 KB of "
+                        + "heap.")
         int knowledgeEntriesMax,
 
         @Setting(
                 value = "auto",
-                about = "Folder with the jars of an embedding model for the search by meaning; auto"
-                        + " uses the built-in encoder.")
+                about = "Folder with the jars of an embedding model for semantic search; auto uses the built-in "
+                        + "encoder.")
         Optional<String> modelFolder,
 
         @Setting(
@@ -73,44 +74,40 @@ public record LogsConfig(
         @Setting(value = "{}", about = "Further regular expressions whose matches are redacted, by name; {} has none.")
         Map<String, String> redactionPatterns,
 
-        @Setting(
-                value = "7",
-                range = "0..36500",
-                about = "Days for which a project keeps its records, unless it has its own setting; 0 for no limit.")
+        @Setting(value = "7", range = "0..36500", about = "Default log retention of a project in days; 0 for no limit.")
         int retentionDays,
 
         @Setting(
                 value = "256mb",
                 range = "0..64tb",
-                about = "Compressed records that a project keeps by default, at most a quarter of memory.max; 0 for no"
-                        + " limit.")
+                about = "Default log retention of a project in compressed bytes, at most a quarter of memory.max;"
+                        + " 0 for no limit.")
         long retentionBytes,
 
         @Setting(
                 value = "16mb",
                 range = "1kb..64gb",
-                about = "Compressed, unprocessed lines of a project above which senders must wait or get 429.")
+                about = "Compressed ingest backlog of a project above which backpressure applies: senders wait or"
+                        + " get 429.")
         long backlogBytesMax,
 
         @Setting(value = "256mb", range = "0..64tb", about = "Free disk space below which the search index pauses.")
         long indexFreeBytesMin,
 
-        @Setting(
-                value = "5000",
-                range = "1..600000",
-                about = "Time after which a search answers with a partial result.")
+        @Setting(value = "5000", range = "1..600000", about = "Search timeout, after which the result is partial.")
         int searchTimeoutMillis,
 
         @Setting(
                 value = "64mb",
                 range = "1kb..1gb",
-                about = "Maximum size of a request with lines after decompression; http.body_bytes_max applies before.")
+                about = "Maximum size of an ingest request after decompression; http.body_bytes_max applies "
+                        + "before.")
         long requestBytesMax,
 
         @Setting(value = "1gb", range = "1kb..1tb", about = "Maximum size of an uploaded file after decompression.")
         long uploadBytesMax,
 
-        @Setting(value = "8", range = "1..256", about = "Maximum number of uploads at the same time; more get 429.")
+        @Setting(value = "8", range = "1..256", about = "Maximum number of concurrent uploads; more get 429.")
         int uploadsMax,
 
         @Setting(
@@ -128,7 +125,7 @@ public record LogsConfig(
         @Setting(value = "true", about = "Allow share links, which show an analysis without a login.")
         boolean sharing,
 
-        @Setting(value = "90", range = "1..3650", about = "Maximum number of days for which a share link is created.")
+        @Setting(value = "90", range = "1..3650", about = "Maximum TTL of a share link in days.")
         int shareDaysMax,
 
         @Setting(
@@ -143,7 +140,7 @@ public record LogsConfig(
                 about = "ICAP service that checks each uploaded file; auto uses none.")
         Optional<String> scanIcap,
 
-        @Setting(value = "127.0.0.1", about = "Address on which sources listen. Syslog and GELF have no login.")
+        @Setting(value = "127.0.0.1", about = "Listen address of log sources. Syslog and GELF have no authentication.")
         String listenHost,
 
         @Setting(
@@ -157,7 +154,7 @@ public record LogsConfig(
                 value = "[]",
                 pattern = "/[^\\x00]*",
                 form = "a list of absolute paths, such as [/var/log]",
-                about = "Folders below which sources may follow files; [] allows none.")
+                about = "Folders below which sources may tail files; [] allows none.")
         List<String> allowedFolders,
 
         @Setting(value = "{}", about = "Programs that sources may run, by name; {} allows none.")
@@ -174,7 +171,7 @@ public record LogsConfig(
                 value = "[]",
                 pattern = "[^\\s/@]+",
                 form = "a list of hosts, such as [hooks.example.com, 10.0.0.7:8080]",
-                about = "Hosts that the webhooks of alerts may call; [] allows none.")
+                about = "Hosts that alert webhooks may call; [] allows none.")
         List<String> webhookHosts,
 
         @Setting(
@@ -184,7 +181,7 @@ public record LogsConfig(
                 about = "Addresses to which alerts may be sent; *@DOMAIN allows a domain, and [] none.")
         List<String> mailRecipients,
 
-        @Setting(value = "auto", about = "SMTP server for the e-mail of alerts; auto sends none.")
+        @Setting(value = "auto", about = "SMTP server for alert e-mails; auto sends none.")
         Optional<String> smtpHost,
 
         @Setting(value = "587", range = "1..65535", about = "Port of the SMTP server.")
@@ -197,10 +194,12 @@ public record LogsConfig(
                 about = "Encryption for the SMTP server: starttls, which the server must offer, tls or none.")
         String smtpTls,
 
-        @Setting(value = "auto", about = "PEM file with the authorities of the SMTP server; auto trusts those of Java.")
+        @Setting(
+                value = "auto",
+                about = "PEM file with the CA certificates of the SMTP server; auto trusts those of Java.")
         Optional<String> smtpCaFile,
 
-        @Setting(value = "auto", about = "User at the SMTP server; auto does not log in.")
+        @Setting(value = "auto", about = "SMTP user; auto does not authenticate.")
         Optional<String> smtpUser,
 
         @Setting(value = "auto", about = "File with the password of that user; auto has none.")
@@ -210,7 +209,7 @@ public record LogsConfig(
                 value = "synap@localhost",
                 pattern = "[A-Za-z0-9._+=-]+@[A-Za-z0-9.-]+",
                 form = "a plain address, such as synap@example.com",
-                about = "Sender of the e-mail of alerts.")
+                about = "Sender of alert e-mails.")
         String smtpFrom,
 
         AiConfig ai) {

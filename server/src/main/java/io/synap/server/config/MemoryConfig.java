@@ -18,7 +18,7 @@ public record MemoryConfig(
                 value = "noeviction",
                 live = true,
                 replicated = true,
-                about = "Which keys are evicted when memory is full.")
+                about = "Eviction policy when memory is full, as maxmemory-policy in Redis.")
         EvictionPolicy policy,
 
         @Setting(

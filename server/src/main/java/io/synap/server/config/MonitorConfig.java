@@ -23,7 +23,7 @@ public record MonitorConfig(
         @Setting(
                 value = "64mb",
                 range = "64kb..64tb",
-                about = "Records of requests that a project keeps, at most its own retention_bytes.")
+                about = "Request record retention of a project in bytes, at most its own retention_bytes.")
         long retentionBytes,
 
         @Setting(
@@ -33,7 +33,7 @@ public record MonitorConfig(
                 about = "Header with the country of a client, if no header of a platform has it; auto uses none.")
         Optional<String> geoHeader,
 
-        @Setting(value = "auto", about = "MaxMind DB file with the places of IP addresses; auto uses none.")
+        @Setting(value = "auto", about = "MaxMind DB file for IP geolocation; auto uses none.")
         Optional<String> geoFile,
 
         WindowsConfig windows) {}

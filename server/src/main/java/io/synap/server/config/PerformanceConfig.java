@@ -5,31 +5,19 @@ import java.util.Optional;
 /** The section {@code performance}. */
 @ConfigSection("The performance monitor; it runs if metrics.enabled is true.")
 public record PerformanceConfig(
-        @Setting(
-                value = "60",
-                range = "6..3600",
-                about = "Seconds that the monitor looks back; the history has 60 times as many.")
+        @Setting(value = "60", range = "6..3600", about = "Sliding window in seconds; the history is 60 times as long.")
         int windowSeconds,
 
-        @Setting(
-                value = "80",
-                range = "1..100",
-                about = "Threshold for the processor time of the process, and of each event loop.")
+        @Setting(value = "80", range = "1..100", about = "CPU usage threshold for the process and for each event loop.")
         int cpuPercent,
 
-        @Setting(
-                value = "85",
-                range = "1..100",
-                about = "Threshold for the memory of the process, and for the use of memory.max.")
+        @Setting(value = "85", range = "1..100", about = "Memory usage threshold for the process and for memory.max.")
         int memoryPercent,
 
-        @Setting(value = "90", range = "1..100", about = "Threshold for the file system that holds the data.")
+        @Setting(value = "90", range = "1..100", about = "Disk usage threshold for the data folder's file system.")
         int diskPercent,
 
-        @Setting(
-                value = "5",
-                range = "1..100",
-                about = "Threshold for the share of requests that fail because of the server.")
+        @Setting(value = "5", range = "1..100", about = "Server error rate threshold.")
         int errorRatePercent,
 
         @Setting(
@@ -59,25 +47,28 @@ public record PerformanceConfig(
         @Setting(
                 value = "500",
                 range = "0..3600000",
-                about = "Baseline of the search in logs and of custom histograms named search…; 0: none.")
+                about = "Latency baseline of log search and of custom histograms named search…; 0: none.")
         int searchMillis,
 
         @Setting(
                 value = "10",
                 range = "0..3600000",
-                about = "Baseline of commands on keys and of custom histograms named cache…; 0: none.")
+                about = "Latency baseline of key commands and of custom histograms named cache…; 0: none.")
         int cacheMillis,
 
-        @Setting(value = "5", range = "0..3600000", about = "Baseline of custom histograms named validation…; 0: none.")
+        @Setting(
+                value = "5",
+                range = "0..3600000",
+                about = "Latency baseline of custom histograms named validation…; 0: none.")
         int validationMillis,
 
         @Setting(
                 value = "100",
                 range = "0..3600000",
-                about = "Baseline of fsyncs and of custom histograms named file…; 0: none.")
+                about = "Latency baseline of fsyncs and of custom histograms named file…; 0: none.")
         int fileMillis,
 
-        @Setting(value = "1000", range = "0..10000", about = "Series of all custom metrics together.")
+        @Setting(value = "1000", range = "0..10000", about = "Maximum number of time series of all custom metrics.")
         int customSeriesMax,
 
         @Setting(

@@ -4,27 +4,28 @@ import io.synap.replication.log.FsyncPolicy;
 import java.nio.file.Path;
 
 /** The section {@code persistence}: the operation log and the snapshots. */
-@ConfigSection("The operation log and the snapshots.")
+@ConfigSection("Durability: the write-ahead log (WAL) and snapshots.")
 public record PersistenceConfig(
         @Setting(value = "true", about = "Store data on disk; with false it is lost when the server stops.")
         boolean enabled,
 
-        @Setting(value = "./data", about = "Folder for the log and the snapshots.")
+        @Setting(value = "./data", about = "Data folder for the write-ahead log and snapshots.")
         Path dir,
 
         @Setting(
                 value = "everysec",
-                about = "When the log is forced to disk: before every reply, every second, or when the operating system"
-                        + " does it.")
+                about = "Fsync policy of the write-ahead log: before every reply, every second, or left to the "
+                        + "operating system.")
         FsyncPolicy fsync,
 
-        @Setting(value = "64mb", range = "1mb..1gb", about = "Size of a file of the log.")
+        @Setting(value = "64mb", range = "1mb..1gb", about = "Segment size of the write-ahead log.")
         long segmentBytes,
 
         @Setting(
                 value = "16mb",
                 range = "4mb..1gb",
-                about = "Buffer between the event loops and the log; event loops wait while it is full.")
+                about = "Ring buffer between the event loops and the log writer; event loops wait while it is "
+                        + "full.")
         long ringBytes,
 
         SnapshotConfig snapshot) {}

@@ -6,8 +6,8 @@ public record PresenceConfig(
         @Setting(
                 value = "5000",
                 range = "0..600000",
-                about = "Milliseconds after the end of its last connection until a member leaves, unless it"
-                        + " reconnects.")
+                about = "Grace period in milliseconds after a member's last connection closes; it leaves unless "
+                        + "it reconnects.")
         int graceMillis,
 
         @Setting(value = "10000", range = "1..1000000", about = "Maximum number of members of a room.")

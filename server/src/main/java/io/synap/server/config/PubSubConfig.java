@@ -3,7 +3,7 @@ package io.synap.server.config;
 import io.synap.server.core.notify.KeyspaceEventFlags;
 
 /** The section {@code pubsub}: publish and subscribe. */
-@ConfigSection("Publish and subscribe.")
+@ConfigSection("Pub/sub.")
 public record PubSubConfig(
         @Setting(
                 value = "250000",
@@ -24,16 +24,18 @@ public record PubSubConfig(
         @Setting(
                 value = "10000",
                 range = "1..10000000",
-                about = "Maximum number of messages that wait for a subscriber over WebSocket or SSE.")
+                about = "Maximum number of buffered messages per WebSocket or SSE subscriber.")
         int bufferMessagesMax,
 
         @Setting(
                 value = "1mb",
                 range = "4kb..1gb",
-                about = "Maximum size of the messages that wait for a subscriber over WebSocket or SSE.")
+                about = "Maximum size of buffered messages per WebSocket or SSE subscriber.")
         long bufferBytesMax,
 
-        @Setting(value = "disconnect", about = "What happens to a subscriber over WebSocket or SSE above these limits.")
+        @Setting(
+                value = "disconnect",
+                about = "Slow consumer policy for a WebSocket or SSE subscriber above these limits.")
         SlowConsumer slowConsumer,
 
         @Setting(
@@ -42,8 +44,9 @@ public record PubSubConfig(
                 form = "off, or some of the letters AKEg$lshzxetdnm",
                 live = true,
                 replicated = true,
-                about = "Which keyspace notifications are published, with the letters of Redis: K to channels of keys,"
-                        + " E to channels of events, and kinds of events; see docs/guides/keyspace-notifications.md.")
+                about = "Which keyspace notifications are published, with the letters of Redis: K for keyspace "
+                        + "channels, E for keyevent channels, and the event classes; see "
+                        + "docs/guides/keyspace-notifications.md.")
         String notifyKeyspaceEvents) {
 
     /** The size that {@code message_bytes_max} stands for. A message is on the heap, and its JSON can be six times as large. */

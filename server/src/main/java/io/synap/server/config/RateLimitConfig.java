@@ -1,8 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code rate_limit}: how many requests a client may send. */
-@ConfigSection(
-        "Limits on the requests of each client: those with the same API key or user, else those from the same address.")
+@ConfigSection("Rate limits per client: by API key or user, else by IP address.")
 public record RateLimitConfig(
         @Setting(value = "false", about = "Refuse requests above the limits.")
         boolean enabled,
@@ -16,13 +15,13 @@ public record RateLimitConfig(
         @Setting(value = "1000", range = "1..10000000", about = "Requests that a client may send per second.")
         int requestsPerSecond,
 
-        @Setting(value = "100", range = "1..10000000", about = "Requests that a client may send at once.")
+        @Setting(value = "100", range = "1..10000000", about = "Burst size: requests that a client may send at once.")
         int burstSize,
 
         @Setting(
                 value = "10",
                 range = "1..1000000",
-                about = "As how many requests an expensive one counts, such as listing all keys or taking a snapshot.")
+                about = "Cost in requests of an expensive command, such as listing all keys or taking a snapshot.")
         int expensiveCost,
 
         @Setting(value = "60", range = "1..10000000", about = "AI requests that a client may send per minute.")

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The section {@code realtime}: namespaces and hooks. */
-@ConfigSection("Namespaces of rooms and channels, and calls to the backend of an application; see docs/guides/namespaces.md.")
+@ConfigSection("Namespaces of rooms and channels, and webhooks to the application's backend; see "
+        + "docs/guides/namespaces.md.")
 public record RealtimeConfig(
         @Setting(value = "{}", about = "Defaults and rules of rooms and channels, by the prefix of their names.")
         Map<String, Map<String, String>> namespaces,
@@ -27,12 +28,10 @@ public record RealtimeConfig(
         @Setting(value = "auto", about = "File with the secret that signs the hooks: whsec_ and Base64; auto: none.")
         Optional<String> secretFile,
 
-        @Setting(
-                value = "false",
-                about = "Whether the backend is asked before a client uses a WebSocket or server-sent events.")
+        @Setting(value = "false", about = "Call the backend to authorize each WebSocket or SSE connection.")
         boolean connectHook,
 
-        @Setting(value = "false", about = "Whether the backend is told when such a connection has ended.")
+        @Setting(value = "false", about = "Notify the backend when such a connection closes.")
         boolean disconnectHook,
 
         @Setting(
@@ -52,7 +51,7 @@ public record RealtimeConfig(
         @Setting(value = "{}", about = "Maximum permissions of a user that the connect hook names.")
         Map<String, String> grants,
 
-        @Setting(value = "2000", range = "1..8000", about = "Time that the backend has for the answer to a hook.")
+        @Setting(value = "2000", range = "1..8000", about = "Timeout of a hook call.")
         int timeoutMillis,
 
         @Setting(
@@ -67,7 +66,7 @@ public record RealtimeConfig(
                 about = "Maximum number of connections to the backend, for each event loop.")
         int connectionsMax,
 
-        @Setting(value = "256kb", range = "1kb..4mb", about = "Maximum size of an answer of the backend.")
+        @Setting(value = "256kb", range = "1kb..4mb", about = "Maximum size of a backend response.")
         long answerBytesMax) {
 
     /** For a configuration without conflicts. */

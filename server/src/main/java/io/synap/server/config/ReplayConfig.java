@@ -3,7 +3,7 @@ package io.synap.server.config;
 import java.util.List;
 
 /** The section {@code replay}: snapshots of requests, and their replay. */
-@ConfigSection("Snapshots of requests, and their replay; see docs/guides/api-monitoring/replay.md.")
+@ConfigSection("Request snapshots and their replay; see docs/guides/api-monitoring/replay.md.")
 public record ReplayConfig(
         @Setting(
                 value = "[]",
@@ -19,10 +19,10 @@ public record ReplayConfig(
                 about = "Paths that are never replayed, with all below them; * is a part of a segment, ** any text.")
         List<String> blockedPaths,
 
-        @Setting(value = "10000", range = "1..120000", about = "How long a replay waits for the whole response.")
+        @Setting(value = "10000", range = "1..120000", about = "Timeout for the whole response of a replay.")
         int timeoutMillis,
 
-        @Setting(value = "8", range = "1..16", about = "Replays at once; further ones get 429.")
+        @Setting(value = "8", range = "1..16", about = "Maximum number of concurrent replays; more get 429.")
         int concurrentMax,
 
         @Setting(
@@ -32,7 +32,10 @@ public record ReplayConfig(
                 about = "What is redacted in snapshots: secrets, or personal for secrets and personal data.")
         String redaction,
 
-        @Setting(value = "64kb", range = "1kb..256kb", about = "Bytes that are kept of each body; the rest is cut.")
+        @Setting(
+                value = "64kb",
+                range = "1kb..256kb",
+                about = "Bytes that are kept of each body; the rest is truncated.")
         long bodyBytesMax,
 
         @Setting(
@@ -44,7 +47,7 @@ public record ReplayConfig(
         @Setting(
                 value = "72",
                 range = "1..87600",
-                about = "Hours for which snapshots are kept, unless the retention of their project is shorter.")
+                about = "Snapshot retention in hours, unless the retention of their project is shorter.")
         int retentionHours,
 
         @Setting(

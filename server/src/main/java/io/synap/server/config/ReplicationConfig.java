@@ -3,13 +3,14 @@ package io.synap.server.config;
 import java.util.Optional;
 
 /** The section {@code replication}: copies of the data on other servers. */
-@ConfigSection(
-        "Copies of the data on other servers, which are replicas of this one, or of which this one is a replica.")
+@ConfigSection("Asynchronous primary-replica replication.")
 public record ReplicationConfig(
         @Setting(value = "true", about = "Let replicas connect.")
         boolean enabled,
 
-        @Setting(value = "127.0.0.1", about = "Address for replicas; one that other machines can reach needs a secret.")
+        @Setting(
+                value = "127.0.0.1",
+                about = "Listen address for replicas; one that other machines can reach needs a secret.")
         String host,
 
         @Setting(value = "15600", range = "0..65535", about = "Port for replicas; 0 for any free one.")
@@ -37,15 +38,15 @@ public record ReplicationConfig(
                 value = "0",
                 range = "0..100gb",
                 live = true,
-                about = "Maximum number of bytes per second that each replica is sent; 0 for no limit.")
+                about = "Bandwidth limit per replica in bytes per second; 0 for no limit.")
         long bytesPerSecondMax,
 
         @Setting(
                 value = "1gb",
                 range = "64mb..10tb",
                 live = true,
-                about = "Maximum size of the log that is kept for replicas that are behind; later they need a new"
-                        + " copy.")
+                about = "Maximum write-ahead log retained for lagging replicas; beyond it they need a full "
+                        + "resynchronization.")
         long logBytesMax) {
     /** Whether only programs on the same machine can reach the port for replicas. */
     public boolean isLoopback() {

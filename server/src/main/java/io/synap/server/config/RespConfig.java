@@ -1,15 +1,15 @@
 package io.synap.server.config;
 
 /** The section {@code resp}: the Redis protocol. */
-@ConfigSection("The Redis protocol.")
+@ConfigSection("The Redis protocol (RESP).")
 public record RespConfig(
         @Setting(value = "true", about = "Serve the Redis protocol.")
         boolean enabled,
 
         @Setting(
                 value = "127.0.0.1",
-                about = "Address to listen on. An address that is not loopback needs a user, an API key or"
-                        + " auth.enabled: false.")
+                about = "Listen address. An address that is not loopback needs a user, an API key or "
+                        + "auth.enabled: false.")
         String host,
 
         @Setting(value = "6380", range = "0..65535", about = "Port; 0 selects a free port.")
@@ -31,7 +31,7 @@ public record RespConfig(
         @Setting(
                 value = "16mb",
                 range = "64kb..4gb",
-                about = "Unread replies of a connection above which its further requests wait.")
+                about = "Output buffer size of a connection above which backpressure pauses its requests.")
         long outputWaitBytes,
 
         @Setting(
@@ -43,8 +43,8 @@ public record RespConfig(
         @Setting(
                 value = "32mb",
                 range = "64kb..4gb",
-                about = "Maximum unread messages of a subscriber; above it, or for a minute above a quarter of it, the"
-                        + " connection is closed.")
+                about = "Output buffer limit of a subscriber; above it, or for a minute above a quarter of it, "
+                        + "the connection is closed.")
         long pubsubBufferBytesMax,
 
         @Setting(
@@ -57,7 +57,7 @@ public record RespConfig(
         @Setting(
                 value = "64mb",
                 range = "64kb..1gb",
-                about = "Maximum size of an incomplete command; above it the connection is closed.")
+                about = "Query buffer limit for an incomplete command; above it the connection is closed.")
         long queryBufferBytesMax,
 
         @Setting(
@@ -65,14 +65,14 @@ public record RespConfig(
                 range = "0..2147483647",
                 live = true,
                 replicated = true,
-                about = "Seconds without data after which a connection is closed; 0: never.")
+                about = "Idle timeout of a connection in seconds; 0: none.")
         int idleTimeoutSeconds,
 
         @Setting(
                 value = "10000",
                 range = "-1..2147483647",
                 live = true,
-                about = "Microseconds from which a command is added to the slow log; 0: every command, -1: none.")
+                about = "Slow log threshold in microseconds; 0: every command, -1: none.")
         int slowlogSlowerThanMicros,
 
         @Setting(

@@ -6,7 +6,7 @@ public record ScriptsConfig(
         @Setting(
                 value = "30000",
                 range = "10..3600000",
-                about = "Milliseconds after which a script is ended; its writes until then stay.")
+                about = "Script timeout in milliseconds; earlier writes of the script are not rolled back.")
         int timeMillisMax,
 
         @Setting(

@@ -9,11 +9,11 @@ public record ServerConfig(
         @Setting(
                 value = "auto",
                 range = "1..256",
-                about = "Number of threads that serve sockets; auto uses one for every two cores, and at most one"
-                        + " for every 32 MB of direct memory.")
+                about = "Number of event loop threads; auto uses one for every two cores, and at most one for "
+                        + "every 32 MB of direct memory.")
         OptionalInt eventLoops,
 
-        @Setting(value = "auto", about = "Interface to the sockets; auto uses epoll if it can be loaded, else nio.")
+        @Setting(value = "auto", about = "Netty transport; auto uses epoll if it can be loaded, else nio.")
         Transport transport) {
 
     /** The number of event loops. */

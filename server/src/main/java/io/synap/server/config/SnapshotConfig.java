@@ -1,9 +1,9 @@
 package io.synap.server.config;
 
 /** The section {@code persistence.snapshot}. */
-@ConfigSection("Snapshots, after which the server can delete older parts of the log.")
+@ConfigSection("Snapshots, which allow truncation of the write-ahead log.")
 public record SnapshotConfig(
-        @Setting(value = "512mb", range = "1mb..1tb", about = "Growth of the log after which a snapshot is taken.")
+        @Setting(value = "512mb", range = "1mb..1tb", about = "Write-ahead log growth that triggers a snapshot.")
         long logBytes,
 
         @Setting(
@@ -16,5 +16,5 @@ public record SnapshotConfig(
         @Setting(
                 value = "64mb",
                 range = "1mb..64gb",
-                about = "Maximum speed of writing a snapshot, so that requests are not delayed.")
+                about = "Maximum snapshot write rate, so that requests are not delayed.")
         long bytesPerSecondMax) {}

@@ -6,7 +6,7 @@ public record SseConfig(
         @Setting(
                 value = "1mb",
                 range = "64kb..64mb",
-                about = "Unread events of a client above which its subscription waits.")
+                about = "Output buffer size of a client above which backpressure pauses its subscription.")
         long outputBytesMax,
 
         @Setting(

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** The section {@code tls}: encrypted connections. */
 @ConfigSection("TLS, with certificates from PEM files. The server reads changed files without a restart.")
 public record TlsConfig(
-        @Setting(value = "false", about = "Use TLS on the port of HTTP and WebSockets.")
+        @Setting(value = "false", about = "Use TLS on the HTTP and WebSocket port.")
         boolean http,
 
-        @Setting(value = "false", about = "Use TLS on the port of the Redis protocol.")
+        @Setting(value = "false", about = "Use TLS on the Redis protocol port.")
         boolean resp,
 
         @Setting(value = "false", about = "Use TLS between a primary and its replicas.")
@@ -24,15 +24,17 @@ public record TlsConfig(
         @Setting(value = "./tls/server.key", about = "File with the private key of the certificate, not encrypted.")
         Path key,
 
-        @Setting(value = "none", about = "Whether clients need a certificate.")
+        @Setting(value = "none", about = "Whether clients need a certificate (mutual TLS).")
         ClientCertificates clientCertificates,
 
-        @Setting(value = "./tls/clients.crt", about = "File with the authorities that sign the clients' certificates.")
+        @Setting(
+                value = "./tls/clients.crt",
+                about = "File with the CA certificates that sign the clients' certificates.")
         Path clientCa,
 
         @Setting(
                 value = "./tls/servers.crt",
-                about = "File with the authorities that sign the primary's certificate, for replicas.")
+                about = "File with the CA certificates that sign the primary's certificate, for replicas.")
         Path primaryCa) {
     /** Whether any port uses TLS. */
     public boolean isUsed() {

@@ -1,7 +1,7 @@
 package io.synap.server.config;
 
 /** The section {@code websocket}: WebSockets, which are served on the port of HTTP. */
-@ConfigSection("WebSockets, on the port of HTTP.")
+@ConfigSection("WebSockets, on the HTTP port.")
 public record WebSocketConfig(
         @Setting(value = "true", about = "Compress messages for clients that support it (permessage-deflate).")
         boolean compression,
@@ -16,8 +16,8 @@ public record WebSocketConfig(
         @Setting(
                 value = "8mb",
                 range = "64kb..4gb",
-                about = "Maximum unread output of a connection; above half of it the server stops reading and sending"
-                        + " events, above all of it the connection is closed with 4429.")
+                about = "Output buffer limit of a connection; above half of it the server stops reading and "
+                        + "sending events, above all of it the connection is closed with 4429.")
         long outputBytesMax,
 
         @Setting(
@@ -33,10 +33,10 @@ public record WebSocketConfig(
         @Setting(
                 value = "64",
                 range = "1..100000",
-                about = "Maximum number of unanswered commands of a connection; above it the server stops reading.")
+                about = "Maximum number of in-flight commands of a connection; above it the server stops reading.")
         int commandsMax,
 
-        @Setting(value = "30", range = "0..86400", about = "Seconds between two pings; 0: no pings.")
+        @Setting(value = "30", range = "0..86400", about = "Ping interval in seconds; 0: no pings.")
         int pingSeconds,
 
         @Setting(

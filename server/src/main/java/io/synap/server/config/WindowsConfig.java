@@ -1,9 +1,12 @@
 package io.synap.server.config;
 
 /** The section {@code monitor.windows}. */
-@ConfigSection("The windows into which the records are folded; see docs/guides/api-monitoring/metrics.md.")
+@ConfigSection("Aggregation windows of request records; see docs/guides/api-monitoring/metrics.md.")
 public record WindowsConfig(
-        @Setting(value = "10", range = "1..30", about = "Minutes after its start for which a request still counts.")
+        @Setting(
+                value = "10",
+                range = "1..30",
+                about = "Allowed lateness of a request record, in minutes after the request's start.")
         int graceMinutes,
 
         @Setting(
@@ -12,20 +15,20 @@ public record WindowsConfig(
                 about = "Endpoints in a window of a project; those with the fewest requests count as (other).")
         int endpointsMax,
 
-        @Setting(value = "2", range = "1..36500", about = "Days for which the windows of a minute are kept.")
+        @Setting(value = "2", range = "1..36500", about = "Retention of one-minute windows in days.")
         int minuteDays,
 
-        @Setting(value = "35", range = "1..36500", about = "Days for which the windows of an hour are kept.")
+        @Setting(value = "35", range = "1..36500", about = "Retention of one-hour windows in days.")
         int hourDays,
 
-        @Setting(value = "400", range = "1..36500", about = "Days for which the windows of a day are kept.")
+        @Setting(value = "400", range = "1..36500", about = "Retention of one-day windows in days.")
         int dayDays,
 
-        @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of a minute that a project keeps.")
+        @Setting(value = "32mb", range = "1mb..64gb", about = "Maximum size of a project's one-minute windows.")
         long minuteBytes,
 
-        @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of an hour that a project keeps.")
+        @Setting(value = "32mb", range = "1mb..64gb", about = "Maximum size of a project's one-hour windows.")
         long hourBytes,
 
-        @Setting(value = "32mb", range = "1mb..64gb", about = "Windows of a day that a project keeps.")
+        @Setting(value = "32mb", range = "1mb..64gb", about = "Maximum size of a project's one-day windows.")
         long dayBytes) {}
