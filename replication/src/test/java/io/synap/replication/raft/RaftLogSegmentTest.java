@@ -75,7 +75,7 @@ final class RaftLogSegmentTest {
         return LogSegment.readSegmentFile(
                 file.toFile(),
                 LogSegmentPath.matchLogSegment(file).getStartEnd(),
-                SizeInBytes.valueOf(RaftNode.READ_BYTES_MAX),
+                SizeInBytes.valueOf(RatisProperties.READ_BYTES_MAX),
                 CorruptionPolicy.EXCEPTION,
                 null,
                 entry -> {});

@@ -42,7 +42,7 @@ final class ScriptedFollower extends BaseStateMachine {
 
     /** Without an election timeout, it stays a follower however long the test takes. */
     ScriptedFollower(Path directory, boolean electionTimeout) throws IOException {
-        RaftProperties properties = RaftNode.properties(directory, "127.0.0.1", members.getFirst());
+        RaftProperties properties = RatisProperties.of(directory, "127.0.0.1", members.getFirst());
         if (!electionTimeout) {
             properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1h");
             properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, "2h");
