@@ -14,6 +14,8 @@ public enum CommandTrait {
     RETURNS_DATA,
     /** A follower forwards it to the leader, although it is about the server and does not write. */
     ON_LEADER,
+    /** It opens or ends a subscription that a follower serves from its own data. */
+    ON_MEMBER,
     /** A member without a leader answers it, if the client accepts stale reads. */
     SIGN_IN,
     /** Its routes accept {@code Prefer: respond-async}. */

@@ -134,6 +134,10 @@ class LeadershipTransferTest {
         // A client needs longer to connect than the level takes to commit.
         node(awaitLeader()).featureLevel().use(FeatureLevel.MAX, true);
         assertThat(call(awaitLeader(), "HSET hash field value")).isEqualTo("1");
+        for (String name : followersOf(awaitLeader())) {
+            Objects.requireNonNull(node(name).leadership()).links().fence().join();
+            assertThat(node(name).engine().keyCount()).isOne();
+        }
     }
 
     @Test

@@ -60,7 +60,7 @@ class ClusterUpgradeTest {
         upgrade(2);
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int member = i;
-            Eventually.until(() -> shows(member, "\"feature_level\":5"));
+            Eventually.until(() -> shows(member, "\"feature_level\":6"));
         }
 
         Eventually.until(() -> "1".equals(String.valueOf(members.call(0, "HSET", "h", "f", "v"))));
@@ -69,12 +69,12 @@ class ClusterUpgradeTest {
         Eventually.until(() -> Files.exists(members.data(2).resolve("FEATURE_LEVEL")));
         members.get(2).kill();
         assertThatThrownBy(() -> members.start(2, EARLIER))
-                .hasMessageContaining("the data has feature level 5, and this version understands up to 1");
+                .hasMessageContaining("the data has feature level 6, and this version understands up to 1");
         // Neither can the earlier version join.
         members.start(ClusterProcesses.COUNT, EARLIER);
         assertThat(members.get(ClusterProcesses.COUNT).process().waitFor(60, TimeUnit.SECONDS))
                 .isTrue();
-        assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level 5");
+        assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level 6");
         upgrade(2);
     }
 

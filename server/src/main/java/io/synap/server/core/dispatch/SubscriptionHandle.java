@@ -2,6 +2,7 @@ package io.synap.server.core.dispatch;
 
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.value.ResultEncoder;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** One subscription, as its client's connection uses it. Confined to its event loop. */
@@ -36,6 +37,11 @@ public interface SubscriptionHandle {
 
     /** @throws io.synap.server.core.topology.ShardNotServedException if it only stands for a subscription in another group */
     default void ensureHere() {}
+
+    /** What must complete before the client gets its confirmation; null for nothing. A failure closes the subscription. */
+    default @Nullable CompletionStage<?> ready() {
+        return null;
+    }
 
     /** Starts sending events, after the answer was written. Called again when the sink has space after it was full. */
     void resume();

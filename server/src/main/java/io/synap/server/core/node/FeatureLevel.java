@@ -18,10 +18,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this version understands. Tests set the property, to have several versions. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 5);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 6);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
+
+    /** The level from which members have a link to the leader, and serve their own clients. */
+    public static final int MEMBER_LINK = 6;
+
+    /** The level from which members start an election as soon as a majority has lost the leader. */
+    public static final int FORCED_ELECTIONS = 6;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";

@@ -54,6 +54,9 @@ public final class LeaderTracker {
     /** The other members that have answered when they were last asked. */
     private final Map<String, Server> running = new ConcurrentHashMap<>();
 
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
+    private final MemberLinks links = new MemberLinks();
+
     private volatile String leading = "";
     private volatile boolean missed;
     private volatile BooleanSupplier leaderContact = () -> false;
@@ -133,6 +136,17 @@ public final class LeaderTracker {
         if (name != null) {
             listeners.forEach(each -> each.accept(name));
         }
+        changeListeners.forEach(Runnable::run);
+    }
+
+    /** Adds a listener for changes of the leader or of its address. It must not wait. */
+    public void onChange(Runnable listener) {
+        changeListeners.add(listener);
+    }
+
+    /** The links between this node and the other members. */
+    public MemberLinks links() {
+        return links;
     }
 
     /** Adds a listener for the name of each leader. It must not wait. */
@@ -142,7 +156,9 @@ public final class LeaderTracker {
 
     /** Adds a member, or replaces what was known about it. */
     public void add(Server member) {
-        servers.put(member.name(), member);
+        if (!member.equals(servers.put(member.name(), member))) {
+            changeListeners.forEach(Runnable::run);
+        }
     }
 
     /** Sets which of the other members answer. */

@@ -126,4 +126,12 @@ final class HttpConnectionTracker {
         }
         overdue.forEach(HttpConnectionState::end);
     }
+
+    /** The connection becomes a member link, which is no client. */
+    void detach(HttpConnection connection) {
+        ChannelHandlerContext context = VertxInternals.handlerContext(connection);
+        context.pipeline().remove(of(connection));
+        HalfCloseHandler.allow(context.channel(), false);
+        closed(connection);
+    }
 }

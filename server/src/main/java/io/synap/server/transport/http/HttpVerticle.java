@@ -3,13 +3,16 @@ package io.synap.server.transport.http;
 import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.socket.VertxInternals;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.tracing.TracingPolicy;
 import java.util.ArrayList;
@@ -76,12 +79,26 @@ final class HttpVerticle extends VerticleBase {
         }
         HttpServer server = vertx.createHttpServer(options)
                 .connectionHandler(connections::opened)
-                .requestHandler(dispatcher::handle)
+                .requestHandler(requestHandler(dispatcher, connections))
                 .invalidRequestHandler(dispatcher::handleInvalid);
         return server.listen(port, setup.host()).onSuccess(bound -> {
             actualPort.set(bound.actualPort());
             setup.tls().keepCurrent((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force));
         });
+    }
+
+    private Handler<HttpServerRequest> requestHandler(
+            HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
+        DataNode node = setup.services().node();
+        if (node.leadership() == null) {
+            return dispatcher::handle;
+        }
+        MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
+        return request -> {
+            if (!links.accept(request)) {
+                dispatcher.handle(request);
+            }
+        };
     }
 
     /** Tells the clients of subscriptions that the server stops. Other connections close with the verticle. */

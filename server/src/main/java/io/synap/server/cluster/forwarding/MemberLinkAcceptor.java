@@ -1,0 +1,47 @@
+package io.synap.server.cluster.forwarding;
+
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.MemberLinks;
+import io.vertx.core.Context;
+import io.vertx.core.net.NetSocket;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** The leader's ends of the member links on one event loop. They are up while this node accepts writes. Confined to that loop. */
+public final class MemberLinkAcceptor {
+    private final DataNode node;
+    private final Context context;
+    private final Set<MemberLinkSocket> links = new HashSet<>();
+
+    public MemberLinkAcceptor(DataNode node, Context context) {
+        this.node = node;
+        this.context = context;
+        node.onServingChange(0, () -> {
+            boolean leads = !node.isBehindLeader();
+            context.runOnContext(_ -> List.copyOf(links).forEach(each -> update(each, leads)));
+        });
+    }
+
+    /** Takes the socket of a member that has sent this node's token. */
+    public void accept(NetSocket socket, String member) {
+        MemberLinks.Side side =
+                Objects.requireNonNull(node.leadership()).links().asLeader();
+        MemberLinkSocket link = new MemberLinkSocket(socket, context, member, side);
+        link.ended().onSuccess(_ -> links.remove(link));
+        link.greeted().onSuccess(_ -> {
+            links.add(link);
+            update(link, !node.isBehindLeader());
+        });
+    }
+
+    private static void update(MemberLinkSocket link, boolean leads) {
+        if (leads && !link.isUp()) {
+            link.heartbeat();
+            link.start();
+        } else if (!leads && link.isUp()) {
+            link.end();
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.synap.server.cluster.forwarding;
+
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberLink;
+import io.synap.server.core.topology.MemberLinks;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.net.NetSocket;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the link from this node to its leader open. Confined to one event loop, except for the methods of its interface. */
+public final class MemberLinkConnector implements MemberLinks.Client {
+    private static final long RETRY_MILLIS = 250;
+
+    private final DataNode node;
+    private final LeaderTracker leadership;
+    private final Context context;
+    private final Function<Server, Future<NetSocket>> dialer;
+    private final ReadFence fence;
+
+    /** The leader to which a link is open, or is being opened. */
+    private @Nullable Server target;
+
+    private @Nullable MemberLinkSocket link;
+    private long attempts;
+
+    /** @param dialer opens an authenticated connection */
+    public MemberLinkConnector(DataNode node, Context context, Function<Server, Future<NetSocket>> dialer) {
+        this.node = node;
+        this.leadership = Objects.requireNonNull(node.leadership());
+        this.context = context;
+        this.dialer = dialer;
+        this.fence = new ReadFence(node, VertxInternals.eventLoop(context));
+        leadership.links().asMember().handle(MemberLink.Kind.FENCE, fence);
+        leadership
+                .links()
+                .asLeader()
+                .handle(MemberLink.Kind.FENCE, new ReadFenceResponder(node, VertxInternals.eventLoop(context)));
+        Runnable changed = () -> context.runOnContext(_ -> update());
+        leadership.onChange(changed);
+        node.onServingChange(0, changed);
+        context.owner().setPeriodic(RETRY_MILLIS, _ -> update());
+    }
+
+    @Override
+    public boolean isEnabled() {
+        Server leader = leadership.leader();
+        return node.featureLevel().allows(FeatureLevel.MEMBER_LINK)
+                && (leader == null || leader.ports().http() != 0);
+    }
+
+    @Override
+    public CompletableFuture<Long> fence() {
+        return fence.pass();
+    }
+
+    private void update() {
+        Server leader = leadership.leader();
+        Server wanted = leader == null || leader.name().equals(leadership.self()) || !isEnabled() ? null : leader;
+        if (!Objects.equals(wanted, target)) {
+            if (link != null) {
+                link.end();
+            }
+            target = wanted;
+            long attempt = ++attempts;
+            if (wanted != null) {
+                LeaderRouter.open(
+                        dialer.apply(wanted),
+                        socket -> opened(socket, wanted, attempt),
+                        NetSocket::close,
+                        () -> lost(attempt));
+            }
+        }
+        fence.advance();
+    }
+
+    private void opened(NetSocket socket, Server leader, long attempt) {
+        if (attempt != attempts) {
+            var _ = socket.close();
+            return;
+        }
+        MemberLinkSocket opened = new MemberLinkSocket(
+                socket, context, leader.name(), leadership.links().asMember());
+        link = opened;
+        opened.greeted().onSuccess(_ -> opened.start());
+        opened.ended().onSuccess(_ -> lost(attempt));
+        opened.heartbeat();
+    }
+
+    private void lost(long attempt) {
+        if (attempt == attempts) {
+            target = null;
+            link = null;
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.synap.server.core.topology;
+
+import java.nio.ByteBuffer;
+
+/** One end of the connection between a member or spare and its leader. Messages of all kinds keep their order. Thread-safe. */
+public interface MemberLink {
+    /** The subject of a message, which selects its handler. The ordinal is sent, so kinds are only appended. */
+    enum Kind {
+        CONTROL,
+        FENCE,
+        PUBSUB,
+        PRESENCE,
+        CREATE_ROOM
+    }
+
+    /** Handles one kind of messages. All calls for a link run on its event loop, and must not block. An exception closes the link. */
+    interface Handler {
+        /** Called before the first message. */
+        default void up(MemberLink link) {}
+
+        /** The handler may keep the message. */
+        void received(MemberLink link, ByteBuffer message);
+
+        /** The link is writable again. */
+        default void drained(MemberLink link) {}
+
+        /** Called once, after the last message. The member's next link can be up already. */
+        default void down(MemberLink link) {}
+    }
+
+    /** The name of the node at the other end. */
+    String peer();
+
+    /**
+     * Queues a message, which must not change afterwards. A link whose queue overflows is closed.
+     *
+     * @return false if the link is closed, so that the message is not sent
+     */
+    boolean send(Kind kind, byte[] message);
+
+    /** Whether the queue is short. Otherwise senders of bulk data drop it, or wait for {@link Handler#drained}. */
+    boolean isWritable();
+
+    /** Closes the link. The member opens another one. */
+    void close();
+}

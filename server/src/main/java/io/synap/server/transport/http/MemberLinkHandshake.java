@@ -1,0 +1,90 @@
+package io.synap.server.transport.http;
+
+import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.cluster.forwarding.MemberLinkAcceptor;
+import io.synap.server.cluster.forwarding.MemberLinkConnector;
+import io.synap.server.cluster.forwarding.MemberLinkSocket;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.HttpClientFactory;
+import io.synap.server.core.tls.PeerTls;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.transport.http.header.HeaderNames;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ClientSSLOptions;
+import io.vertx.core.net.NetSocket;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens and accepts member links by an HTTP upgrade, with the leader's token. Confined to one event loop. */
+final class MemberLinkHandshake {
+    private static final int SWITCHING_PROTOCOLS = 101;
+    private static final Logger LOG = LoggerFactory.getLogger(MemberLinkHandshake.class);
+
+    private final LeaderTracker leadership;
+    private final PeerTls tls;
+    private final HttpConnectionTracker connections;
+    private final MemberLinkAcceptor acceptor;
+
+    MemberLinkHandshake(DataNode node, Context context, PeerTls tls, HttpConnectionTracker connections) {
+        this.leadership = Objects.requireNonNull(node.leadership());
+        this.tls = tls;
+        this.connections = connections;
+        this.acceptor = new MemberLinkAcceptor(node, context);
+        leadership.links().start(() -> {
+            HttpClientOptions options = new HttpClientOptions().setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX);
+            HttpClient client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
+            return new MemberLinkConnector(node, context, leader -> open(client, leader));
+        });
+    }
+
+    private Future<NetSocket> open(HttpClient client, Server leader) {
+        ClientSSLOptions secure = tls.connection();
+        RequestOptions options = new RequestOptions()
+                .setHost(leader.host())
+                .setPort(leader.ports().http())
+                .setURI("/health")
+                .setSsl(secure != null)
+                .setSslOptions(secure)
+                .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .setIdleTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE)
+                .putHeader(HeaderNames.UPGRADE, MemberLinkSocket.PROTOCOL)
+                .putHeader(HeaderNames.MEMBER, leader.token())
+                .putHeader(HeaderNames.LINK, leadership.self());
+        return client.request(options)
+                .compose(request -> request.exceptionHandler(
+                                broken -> LOG.debug("no member link to {}", leader.name(), broken))
+                        .connect())
+                .compose(response -> {
+                    if (response.statusCode() == SWITCHING_PROTOCOLS) {
+                        return Future.succeededFuture(response.netSocket());
+                    }
+                    var _ = response.request().connection().close();
+                    return Future.failedFuture(leader.name() + " has refused the member link");
+                });
+    }
+
+    /** Returns false for any other request, and for one without the token. */
+    boolean accept(HttpServerRequest request) {
+        String member = request.getHeader(HeaderNames.LINK);
+        if (member == null
+                || !MemberLinkSocket.PROTOCOL.equals(request.getHeader(HeaderNames.UPGRADE))
+                || !leadership.isValidToken(request.getHeader(HeaderNames.MEMBER))) {
+            return false;
+        }
+        connections.detach(request.connection());
+        request.toNetSocket().onComplete(socket -> acceptor.accept(socket, member), failed -> {
+            LOG.debug("no member link from {}", member, failed);
+            var _ = request.connection().close();
+        });
+        return true;
+    }
+}
