@@ -300,7 +300,7 @@
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-metrics-default</artifactId>
+        <artifactId>ratis-metrics-api</artifactId>
         <version>${version.ratis}</version>
       </dependency>
       <dependency>

@@ -37,11 +37,9 @@
       <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-grpc</artifactId>
     </dependency>
-    <!-- Without it the server of Ratis does not start. -->
     <dependency>
       <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-metrics-default</artifactId>
-      <scope>runtime</scope>
+      <artifactId>ratis-metrics-api</artifactId>
     </dependency>
     <!-- The state of the simulated servers. -->
     <dependency>
