@@ -30,6 +30,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     public static final long STALLED_SECONDS = 5;
 
     private static final long SHORT_PARK_NANOS = 1_000_000;
+    private static final long DEFER_NANOS = 10_000_000;
     private static final int SHORT_PARKS_MAX = 64;
     private static final long IDLE_NANOS = 1_000_000_000;
     private static final long SYNC_POLL_NANOS = 100_000;
@@ -52,6 +53,9 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     volatile boolean syncWanted;
     private volatile boolean segmentWanted;
     private volatile boolean closing;
+    private volatile boolean defersWrites;
+    /** When a feed or a replica last read the log. */
+    private volatile long tailedNanos = System.nanoTime() - IDLE_NANOS;
     // Owned by the writer.
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
     private long syncTarget = Long.MAX_VALUE;
@@ -157,6 +161,11 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     public void requestSegment() {
         segmentWanted = true;
         requestSync();
+    }
+
+    /** For a log whose records are durable in the Raft log: it writes at most every 10 ms, unless it is tailed, synced or full. */
+    void deferWrites() {
+        defersWrites = true;
     }
 
     // --- Progress ---
@@ -265,6 +274,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove.
      */
     public WalPosition readableEnd() {
+        tailedNanos = System.nanoTime();
         return readable.end();
     }
 
@@ -394,7 +404,9 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 markIfIdle();
                 park();
             }
-        } else if (idle > SHORT_PARKS_MAX && ring.claimed() == ring.consumed()) {
+        } else if (defersWrites && idle == 0 && ring.isHalfEmpty() && System.nanoTime() - tailedNanos > IDLE_NANOS) {
+            LockSupport.parkNanos(DEFER_NANOS);
+        } else if ((defersWrites || idle > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
             park();
         } else if (ring.isHalfEmpty()) {
             // Under load this collects a batch; no thread waits for it, so no thread needs to wake the writer.

@@ -304,8 +304,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static PersistenceOptions options(SynapConfig config, ReplicaOfState following) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
+        // A member's writes are durable in the Raft log before they reach this one.
+        boolean syncsTwice = config.cluster().enabled() && settings.fsync() == FsyncPolicy.ALWAYS;
         WalOptions log = new WalOptions(
-                settings.fsync(),
+                syncsTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
                 direct.ringBytes(),
                 DirectMemory.INLINE_RECORD_BYTES_MAX,
                 direct.appenders(),
