@@ -99,6 +99,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         this.leaseNanos = leaseNanos;
         this.input = new WalAppendBuffer(options, failure);
         this.entries = new CommittedEntryApplier(sequences);
+        log.deferWrites();
     }
 
     // --- The leader ---
@@ -203,10 +204,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     private void propose() {
         while (!closed && !failure.isSet() && Thread.currentThread().equals(thread)) {
-            long delay = pacer.delay(input.waitingBytes(), System.nanoTime());
+            long waitingBytes = input.waitingBytes();
+            long delay = waitingBytes == 0 ? 0 : pacer.delay(waitingBytes, System.nanoTime());
             if (delay > 0) {
                 LockSupport.parkNanos(delay);
-            } else if (!step()) {
+            } else if (waitingBytes == 0 || !step()) {
                 idle();
             }
         }
@@ -237,6 +239,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         return true;
     }
 
+    /** Whether this member is about to propose another entry. */
+    public boolean hasUnproposedRecords() {
+        return thread != null && input.waitingBytes() > 0;
+    }
+
     private boolean isFull() {
         synchronized (inFlight) {
             return inFlight.size() >= IN_FLIGHT_MAX;
@@ -244,7 +251,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     private void idle() {
-        if (isFull()) {
+        if (input.waitingBytes() > 0 && isFull()) {
             LockSupport.parkNanos(IDLE_NANOS);
         } else {
             var _ = input.park(IDLE_NANOS, () -> closed || failure.isSet() || thread == null);
@@ -294,9 +301,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             throw new IllegalStateException("entry " + number + " was committed before " + committed.number());
         }
         leaseEndNanos = committed.nanos() + leaseNanos;
-        pacer.committed(committed.end() - commitPosition, input.waitingBytes(), System.nanoTime());
+        pacer.committed(System.nanoTime());
         commitPosition = committed.end();
-        input.wakeConsumer();
+        if (input.waitingBytes() > 0) {
+            input.wakeConsumer();
+        }
         notifyCommitted();
         synchronized (inFlight) {
             inFlight.notifyAll();
@@ -336,6 +345,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** The leader's time of the last operation or check that was applied; 0 if there was none since the start. */
     public long time() {
         return entries.time();
+    }
+
+    /** The own log, which has the committed operations. */
+    public OperationLog ownLog() {
+        return log;
     }
 
     /** Waits until the own log is durable. */
@@ -378,11 +392,13 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     @Override
     public long append(int shard, long sequence, long time, long operation, int length) {
+        pacer.appending();
         return input.append(shard, sequence, time, operation, length);
     }
 
     @Override
     public long append(WalRecordBuilder parts) {
+        pacer.appending();
         return input.append(parts);
     }
 
@@ -396,11 +412,14 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     @Override
     public void endBatch() {
         input.endBatch();
+        if (pacer.endsLinger(input.waitingBytes())) {
+            input.wakeConsumer();
+        }
     }
 
     @Override
     public void requestSync() {
-        input.endBatch();
+        endBatch();
     }
 
     @Override
