@@ -1,7 +1,9 @@
 package io.synap.replication.log;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -11,6 +13,9 @@ import java.util.function.LongUnaryOperator;
 public final class WalRetentionHolds {
     private final Map<String, Long> segments = new HashMap<>();
     private volatile long bytesMax;
+
+    /** The time of the last {@link #hold}. Guarded by this. */
+    private OptionalLong heldNanos = OptionalLong.empty();
 
     WalRetentionHolds(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -24,6 +29,12 @@ public final class WalRetentionHolds {
     /** Keeps the segments from this one on, in place of what was kept for the same replica. */
     public synchronized void hold(String copy, long segment) {
         segments.put(copy, segment);
+        heldNanos = OptionalLong.of(System.nanoTime());
+    }
+
+    /** Whether another server has begun a full sync or advanced its hold within this time, even if it has disconnected. */
+    public synchronized boolean wasHeldWithin(Duration time) {
+        return heldNanos.isPresent() && System.nanoTime() - heldNanos.getAsLong() < time.toNanos();
     }
 
     public synchronized void release(String copy) {

@@ -8,7 +8,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -43,13 +46,6 @@ final class RaftStateMachine extends BaseStateMachine {
         }
     }
 
-    /**
-     * Raft log retention. A member needs the entries that arrive while it loads a full sync, or it would need another
-     * one at once.
-     */
-    private static final long RETAINED_BYTES = 256 << 20;
-
-    private static final long RETAINED_ENTRIES = 100_000;
     private static final long FULL_SYNC_START_SECONDS_MAX = 10;
     // A checkpoint follows 64 MB or 2,048 entries, which a start applies again.
     private static final long CHECKPOINT_BYTES = 64 << 20;
@@ -65,6 +61,18 @@ final class RaftStateMachine extends BaseStateMachine {
 
     /** A removal is no failure if a spare has replaced this server; {@link MembershipMonitor} decides. */
     private final Runnable onRemoved;
+
+    /** Runs checkpoints, so that no reply waits for their fsyncs. One that is queued also covers later requests. */
+    private final ExecutorService checkpoints = new ThreadPoolExecutor(
+            0,
+            1,
+            1,
+            TimeUnit.MINUTES,
+            new ArrayBlockingQueue<>(1),
+            Thread.ofPlatform().name("synap-raft-checkpoint").daemon().factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+
+    private final Object checkpointLock = new Object();
 
     /** The last applied entry that ends at a record boundary; written by the apply thread. */
     private volatile @Nullable AppliedIndex applied;
@@ -152,29 +160,54 @@ final class RaftStateMachine extends BaseStateMachine {
     }
 
     /** Purges the entries that neither this member needs nor, probably, one that returns or joins. */
-    private void purgeLog() throws IOException {
-        long purgeIndex = Math.min(
-                checkpoint(),
-                RaftLogSegment.lastPurgeableIndex(
-                        directory.resolve(AppliedIndex.RAFT_DIRECTORY), RETAINED_BYTES, RETAINED_ENTRIES));
-        if (purgeIndex >= 0) {
-            // Ratis logs a failure, and the next call deletes these too.
-            var _ = division().getRaftLog().purge(purgeIndex);
+    private void checkpointAndPurge() {
+        try {
+            long durableIndex = checkpoint();
+            if (checkpoints.isShutdown()) {
+                return;
+            }
+            RaftServer.Division member = division();
+            long purgeIndex = Math.min(
+                    durableIndex,
+                    RaftLogRetention.purgeIndex(
+                            directory.resolve(AppliedIndex.RAFT_DIRECTORY),
+                            member.getRaftConf().getAllPeers(),
+                            member.getCommitInfos(),
+                            log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE)));
+            if (purgeIndex >= 0) {
+                // Ratis logs a failure, and the next call deletes these too.
+                var _ = member.getRaftLog().purge(purgeIndex);
+            }
+        } catch (IOException | RuntimeException | Error failed) {
+            roleListener.onFailure(failed);
         }
     }
 
     /** Makes everything durable that was applied; returns the index of the last entry of that, or -1. */
     long checkpoint() throws IOException {
-        AppliedIndex appliedIndex = applied;
-        if (appliedIndex == null) {
-            return -1;
+        synchronized (checkpointLock) {
+            // Read before the fsync, which does not cover the entries that are applied meanwhile.
+            AppliedIndex appliedIndex = applied;
+            if (appliedIndex == null) {
+                return -1;
+            }
+            if (!appliedIndex.equals(checkpointed)) {
+                log.awaitStored();
+                appliedIndex.write(files, directory);
+                checkpointed = appliedIndex;
+            }
+            return appliedIndex.index();
         }
-        if (!appliedIndex.equals(checkpointed)) {
-            log.awaitStored();
-            appliedIndex.write(files, directory);
-            checkpointed = appliedIndex;
-        }
-        return appliedIndex.index();
+    }
+
+    /** Waits for a running checkpoint, because a full sync can replace the directory next. */
+    @Override
+    public void close() {
+        checkpoints.close();
+    }
+
+    boolean hasUnproposedRecords() {
+        return log.hasUnproposedRecords();
     }
 
     @Override
@@ -188,7 +221,7 @@ final class RaftStateMachine extends BaseStateMachine {
             bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
             if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
                 bytesSinceCheckpoint = 0;
-                purgeLog();
+                checkpoints.execute(this::checkpointAndPurge);
             }
         } catch (IOException | RuntimeException | Error failed) {
             roleListener.onFailure(failed);

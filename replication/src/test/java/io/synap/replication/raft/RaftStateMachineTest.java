@@ -10,12 +10,16 @@ import io.synap.replication.TestOperations;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.FsyncPolicy;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.log.WalOptions;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -23,6 +27,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.FollowerInfoProto;
@@ -41,6 +47,10 @@ final class RaftStateMachineTest {
             new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
 
     private final SimulatedFileStore files = new SimulatedFileStore();
+    /** Completes when a checkpoint has reached the file of the applied index. */
+    private final CompletableFuture<Thread> checkpointing = new CompletableFuture<>();
+
+    private volatile CompletableFuture<Boolean> mayCheckpoint = CompletableFuture.completedFuture(true);
     private final TestNode leader = new TestNode(new SimulatedFileStore(), FsyncPolicy.OS, 1);
     private final TestNode member = new TestNode(files, FsyncPolicy.OS, 2);
     private final ReplicatedLog leading = new ReplicatedLog(leader.log(), LOG, ShardSequenceVector.ZERO, 0);
@@ -50,7 +60,7 @@ final class RaftStateMachineTest {
     private final RaftStateMachine state = new RaftStateMachine(
             SimulatedMember.ALONE,
             log,
-            files,
+            pausingFiles(),
             TestNode.DIRECTORY,
             record -> {
                 if (record.shard(0) != 1) {
@@ -72,10 +82,22 @@ final class RaftStateMachineTest {
 
     @AfterEach
     void close() throws IOException {
+        mayCheckpoint.complete(true);
         leading.close();
         log.close();
         leader.close();
         member.close();
+    }
+
+    private FileStore pausingFiles() {
+        InvocationHandler pause = (_, method, arguments) -> {
+            if (method.getName().equals("create")) {
+                checkpointing.complete(Thread.currentThread());
+                var _ = mayCheckpoint.get(20, TimeUnit.SECONDS);
+            }
+            return method.invoke(files, arguments);
+        };
+        return (FileStore) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {FileStore.class}, pause);
     }
 
     private void write(int shard, int bytes) {
@@ -108,6 +130,53 @@ final class RaftStateMachineTest {
         assertThat(state.checkpoint()).isEqualTo(index).isGreaterThan(2);
         assertThat(AppliedIndex.read(files, TestNode.DIRECTORY))
                 .isEqualTo(new AppliedIndex(TERM, index, TERM, index, log.sequences()));
+    }
+
+    @Test
+    void entriesAreAppliedDuringACheckpointAndClosingWaitsForIt() throws Exception {
+        mayCheckpoint = new CompletableFuture<>();
+        while (index < 2_048) {
+            applyEmpty();
+        }
+        assertThat(checkpointing.get(20, TimeUnit.SECONDS)).isNotEqualTo(Thread.currentThread());
+        applyEmpty();
+
+        Thread closing = Thread.ofPlatform().start(state::close);
+        awaitTrue(() -> closing.getState() == Thread.State.TIMED_WAITING);
+        assertThat(state.getLatestSnapshot()).isNull();
+        mayCheckpoint.complete(true);
+        closing.join();
+
+        assertThat(Objects.requireNonNull(state.getLatestSnapshot()).getIndex()).isEqualTo(2_048);
+        assertThat(told).isEmpty();
+    }
+
+    private void applyEmpty() {
+        byte[] entry = ByteBuffer.allocate(16).putLong(TERM).putLong(++index).array();
+        var _ = state.applyTransaction(SimulatedMember.transaction(state, TERM, index, entry));
+    }
+
+    @Test
+    void aCheckpointExcludesWhatIsAppliedDuringItsFsync() throws Exception {
+        write(1, 10);
+        apply();
+        FutureTask<Long> checkpoint = new FutureTask<>(state::checkpoint);
+        // The simulated disk does nothing while this thread holds its monitor.
+        synchronized (files) {
+            Thread waiting = Thread.ofPlatform().start(checkpoint);
+            awaitTrue(() -> waiting.getState() == Thread.State.TIMED_WAITING);
+            write(1, 10);
+            apply();
+        }
+        assertThat(checkpoint.get()).isEqualTo(1);
+
+        SimulatedFileStore afterPowerCut = files.copy();
+        afterPowerCut.cutPower();
+        afterPowerCut.restorePower(new Random(1));
+        try (TestNode restarted = new TestNode(afterPowerCut, FsyncPolicy.OS, 3)) {
+            Objects.requireNonNull(AppliedIndex.read(afterPowerCut, TestNode.DIRECTORY))
+                    .ensureLogged(restarted.persistence().source(1).sequences(), TestNode.DIRECTORY);
+        }
     }
 
     @Test

@@ -1,0 +1,45 @@
+package io.synap.replication.raft;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.protocol.RaftPeer;
+
+/** Decides which entries of the Raft log are kept for other members. No state. */
+final class RaftLogRetention {
+    /**
+     * The time for a server to load a full sync and join. It is no member until then, but needs the entries that arrive meanwhile, or it
+     * would need another full sync at once.
+     */
+    static final Duration FULL_SYNC_GRACE = Duration.ofHours(1);
+
+    private static final long BYTES_MIN = 32 << 20;
+    private static final long ENTRIES_MIN = 10_000;
+    private static final long BYTES_MAX = 256 << 20;
+    private static final long ENTRIES_MAX = 100_000;
+
+    private RaftLogRetention() {}
+
+    /**
+     * The last entry that can be purged; negative if there is none.
+     *
+     * @param commits the known commit indexes of the members
+     * @param servedFullSync whether a server has copied this one within {@link #FULL_SYNC_GRACE}
+     */
+    static long purgeIndex(
+            Path folder, Collection<RaftPeer> members, Collection<CommitInfoProto> commits, boolean servedFullSync) {
+        long unneeded = servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
+        for (RaftPeer member : members) {
+            long commitIndex = commits.stream()
+                    .filter(each ->
+                            each.getServer().getId().equals(member.getId().toByteString()))
+                    .mapToLong(CommitInfoProto::getCommitIndex)
+                    .min()
+                    .orElse(0);
+            // An append names the entry before its first one.
+            unneeded = Math.min(unneeded, commitIndex - 1);
+        }
+        return Math.max(unneeded, RaftLogSegment.lastPurgeableIndex(folder, BYTES_MAX, ENTRIES_MAX));
+    }
+}
