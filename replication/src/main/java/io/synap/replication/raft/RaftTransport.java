@@ -2,7 +2,6 @@ package io.synap.replication.raft;
 
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -10,13 +9,9 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
-import org.apache.ratis.util.TimeDuration;
 
 /**
- * The gRPC transport of Ratis, with a {@link RaftTermGuard}. Ratis creates this class by its name. No state.
- *
- * <p>While a member reads nothing, its leader polls the connection. Ratis would do that as often as it may send
- * entries: 5,000 times a second, for as long as the member is unreachable.
+ * The gRPC transport of Ratis, with a {@link RaftTermGuard} and {@link RaftLogAppender}s. Ratis creates this class by its name. No state.
  */
 final class RaftTransport implements RpcType {
     /** The parameter that has the guard. */
@@ -39,13 +34,11 @@ final class RaftTransport implements RpcType {
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo member) {
                 guard.ensureElected(server.getInfo());
-                return new GrpcLogAppender(server, leader, member) {
-                    // Only the polling uses this method.
-                    @Override
-                    protected TimeDuration getWaitTimeMin() {
-                        return TimeDuration.ONE_MILLISECOND;
-                    }
-                };
+                return new RaftLogAppender(
+                        server,
+                        leader,
+                        member,
+                        () -> server.getStateMachine() instanceof RaftStateMachine own && own.hasUnproposedRecords());
             }
         };
     }

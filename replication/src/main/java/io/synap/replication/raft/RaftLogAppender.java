@@ -1,0 +1,94 @@
+package io.synap.replication.raft;
+
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * Sends the leader's entries to one follower. One thread sends; any thread can notify it.
+ *
+ * <p>Ratis sends the commit index only with the next entry or the periodic heartbeat, so a follower would apply the last write of a
+ * burst half a second late. This class sends a heartbeat for a commit that no entry follows.
+ */
+final class RaftLogAppender extends GrpcLogAppender {
+    /** The time for the clients of a committed entry to send their next write, whose entry carries the commit index. */
+    private static final long COMMIT_DELAY_MILLIS = 1;
+
+    private final BooleanSupplier hasUnproposedRecords;
+    private final AwaitForSignal signal = new LatchedSignal();
+
+    /** Each commit gets one heartbeat at most. If that is lost, the periodic one follows. */
+    private volatile long announcedIndex = -1;
+
+    RaftLogAppender(
+            RaftServer.Division server,
+            LeaderState leader,
+            FollowerInfo follower,
+            BooleanSupplier hasUnproposedRecords) {
+        super(server, leader, follower);
+        this.hasUnproposedRecords = hasUnproposedRecords;
+    }
+
+    /** The interval at which Ratis polls the connection of a follower that reads nothing. It would be 200 µs. */
+    @Override
+    protected TimeDuration getWaitTimeMin() {
+        return TimeDuration.ONE_MILLISECOND;
+    }
+
+    @Override
+    public AwaitForSignal getEventAwaitForSignal() {
+        return signal;
+    }
+
+    /** Ratis calls this for each reply of any follower. Most of them leave nothing to send. */
+    @Override
+    public void notifyLogAppender() {
+        if (!isRunning() || shouldSendAppendEntries() || needsCommitIndex()) {
+            signal.signal();
+        }
+    }
+
+    /** A heartbeat can overtake pending entries, so it commits nothing before they are acknowledged. */
+    private boolean needsCommitIndex() {
+        return getRaftLog().getLastCommittedIndex()
+                        > Math.max(announcedIndex, getFollower().getCommitIndex())
+                && !hasPendingDataRequests()
+                && !hasUnproposedRecords.getAsBoolean()
+                && !hasAppendEntries();
+    }
+
+    /** Keeps a signal that comes before the wait. Ratis' own class loses it, and the entry waits for the next heartbeat. */
+    private final class LatchedSignal extends AwaitForSignal {
+        private final Semaphore signals = new Semaphore(0);
+
+        LatchedSignal() {
+            super("appender");
+        }
+
+        @Override
+        public void signal() {
+            if (signals.availablePermits() == 0) {
+                signals.release();
+            }
+        }
+
+        @Override
+        public boolean await(long time, TimeUnit unit) throws InterruptedException {
+            if (time <= 0 || !needsCommitIndex()) {
+                return signals.tryAcquire(time, unit);
+            }
+            long commitIndex = getRaftLog().getLastCommittedIndex();
+            if (!signals.tryAcquire(COMMIT_DELAY_MILLIS, TimeUnit.MILLISECONDS) && needsCommitIndex()) {
+                announcedIndex = commitIndex;
+                triggerHeartbeat();
+            }
+            return true;
+        }
+    }
+}
