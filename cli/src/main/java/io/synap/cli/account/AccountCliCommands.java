@@ -33,11 +33,11 @@ public final class AccountCliCommands {
     private static final CliParameter<String> ROLE = CliParameter.text("NAME", "name", "");
     private static final CliParameter<String> KEY_NAME = CliParameter.text("NAME", "name", "Describes the key.");
     private static final CliParameter<String> OWNER =
-            CliParameter.text("--owner USER", "username", "The owner, whose rights limit the key; default: you.");
+            CliParameter.text("--owner USER", "username", "The owner, whose permissions limit the key; default: you.");
     private static final CliParameter<List<String>> NETWORKS = CliParameter.texts(
-            "--from NETWORK", "allowed_ips", "From where the key can be used, such as 10.0.0.0/8; can be repeated.");
+            "--from NETWORK", "allowed_ips", "Allowed client addresses, such as 10.0.0.0/8; can be repeated.");
     private static final CliParameter<Duration> EXPIRES =
-            CliParameter.time("--expires TIME", "", "The lifetime of the key, such as 30d; default: without end.");
+            CliParameter.time("--expires TIME", "", "TTL of the key, such as 30d; default: no expiry.");
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
 
     private AccountCliCommands() {}
@@ -76,14 +76,13 @@ public final class AccountCliCommands {
                 .runs(AccountCliCommands::changePassword);
         users.command("grant", "Replace the roles, the permissions or both of a user.", NAME, ROLES, GRANTS)
                 .runs(run -> MESSAGE.print(run, run.call("user.change", granting(run))));
-        users.command("enable", "Let a user log in again.", NAME)
+        users.command("enable", "Enable a user.", NAME)
                 .runs(run ->
                         MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", true))));
-        users.command("disable", "Refuse a user, also on open connections.", NAME)
+        users.command("disable", "Disable a user, also on open connections.", NAME)
                 .runs(run ->
                         MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", false))));
-        users.command("me", "Show who you are for the server, and what you may do.")
-                .calls("auth.me", result());
+        users.command("me", "Show your identity and permissions.").calls("auth.me", result());
         return users;
     }
 

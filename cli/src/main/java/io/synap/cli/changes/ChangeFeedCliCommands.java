@@ -37,8 +37,8 @@ public final class ChangeFeedCliCommands {
     private ChangeFeedCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup changes =
-                new CliCommandGroup("changes", "Read the change feed: all changes of the data, in order.");
+        CliCommandGroup changes = new CliCommandGroup(
+                "changes", "Read the change feed (change data capture): all changes of the data, in order.");
         changes.command("tail", "Print changes as they happen.")
                 .with(SELECTION)
                 .with(CliSubscriptionPrinter.ALL)

@@ -36,25 +36,27 @@ public final class CollectionCliCommands {
         all.put("list", () -> withStats("list", "Use lists."));
         all.put("set", () -> withStats("set", "Use sets."));
         all.put("sortedset", () -> withStats("sortedset", "Use sorted sets: members with scores."));
-        all.put("bitmap", () -> withStats("bitmap", "Use the bits of a value."));
-        all.put("hyperloglog", () -> withStats("hyperloglog", "Estimate numbers of distinct elements."));
-        all.put("geospatial", () -> withStats("geospatial", "Store and find places."));
+        all.put("bitmap", () -> withStats("bitmap", "Use bitmaps."));
+        all.put("hyperloglog", () -> withStats("hyperloglog", "Use HyperLogLogs, which estimate cardinality."));
+        all.put("geospatial", () -> withStats("geospatial", "Use geospatial indexes."));
         all.put("script", CollectionCliCommands::scripts);
     }
 
     private static CliCommandGroup withStats(String family, String description) {
         CliCommandGroup group = group(family, description);
-        group.command("stats", "Print figures about all keys of this type.")
+        group.command("stats", "Print statistics about all keys of this type.")
                 .calls(family + ".stats", CliResultPrinter.result());
         return group;
     }
 
     private static CliCommandGroup scripts() {
         CliCommandGroup group = group("script", "Run Lua scripts and transactions.");
-        group.command("flush", "Empty the cache of scripts.").calls("script.flush", CliResultPrinter.result());
-        group.command("kill", "Stop the long scripts that have not written.")
+        group.command("flush", "Flush the script cache.").calls("script.flush", CliResultPrinter.result());
+        group.command("kill", "Kill long-running scripts that have not written.")
                 .calls("script.kill", CliResultPrinter.result());
-        group.command("transaction", "Execute several commands as one. Exit code 1 if a watched key has changed.")
+        group.command(
+                        "transaction",
+                        "Execute several commands as one transaction. Exit code 1 if a watched key has changed.")
                 .with(CliParameter.json("COMMANDS", "commands", "A JSON list of {command, payload}."))
                 .with(CliParameter.json("--watch JSON", "watch", "The version that each of these keys must have."))
                 .with(CliParameter.json(

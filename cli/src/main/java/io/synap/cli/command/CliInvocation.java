@@ -27,7 +27,7 @@ public final class CliInvocation implements Callable<Integer> {
     private static final Duration DEADLINE = Duration.ofSeconds(10);
     /** For requests that wait on the server. The time is added to the deadline. */
     public static final CliParameter<Duration> WAIT =
-            CliParameter.time("--wait TIME", "wait_ms", "Time to wait if there are none.");
+            CliParameter.time("--wait TIME", "wait_ms", "Long-polling timeout if there are none.");
 
     private final CliCommand command;
     private final CliContext context;

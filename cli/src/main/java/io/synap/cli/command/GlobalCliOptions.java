@@ -27,7 +27,7 @@ final class GlobalCliOptions {
     private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
             "--cacert FILE",
             "",
-            "Authorities that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
+            "CA certificates that sign the server's certificate; default: $SYNAP_CACERT, then Java's.");
     private static final CliParameter<Path> CERTIFICATE = CliParameter.file(
             "--cert FILE", "", "Client certificate, for servers that ask for one; default: $SYNAP_CERT.");
     private static final CliParameter<Path> KEY = CliParameter.file(
@@ -40,7 +40,7 @@ final class GlobalCliOptions {
                     "-o, --output FORMAT", OutputFormat.class, "Output format: table or json.")
             .withDefault(OutputFormat.TABLE);
     private static final CliParameter<Duration> DEADLINE =
-            CliParameter.time("--deadline TIME", "", "Maximum time of a call, such as 500ms or 1m; default: 10s.");
+            CliParameter.time("--deadline TIME", "", "Call timeout, such as 500ms or 1m; default: 10s.");
     private static final CliParameter<ColorChoice> COLOR = CliParameter.constant(
                     "--color WHEN", ColorChoice.class, "Use colors: auto, always or never.")
             .withDefault(ColorChoice.AUTO);

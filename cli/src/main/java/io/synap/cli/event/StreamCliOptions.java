@@ -7,8 +7,8 @@ import java.util.List;
 public final class StreamCliOptions {
     /** Of an event that is published. */
     public static final List<CliParameter<?>> EVENT = List.of(
-            CliParameter.text("-e, --event TYPE", "event", "Type of the event."),
-            CliParameter.text("--key KEY", "key", "Key of the event, for compaction and partitioning."),
+            CliParameter.text("-e, --event TYPE", "event", "Event type."),
+            CliParameter.text("--key KEY", "key", "Event key, for compaction and partitioning."),
             CliParameter.pairs("--header NAME=VALUE", "headers", "A header; can be repeated."),
             CliParameter.text("--correlation-id ID", "correlation_id", "Correlation ID, which related events share."),
             CliParameter.text("--causation-id ID", "causation_id", "ID of the event that caused this one."),

@@ -22,7 +22,9 @@ public final class ConsumerGroupCliCommands {
     private static final CliParameter<Long> GENERATION =
             CliParameter.number("--generation N", "generation", "Generation in which the member owns them.");
     private static final CliParameter<Duration> SESSION_TIMEOUT = CliParameter.time(
-            "--session-timeout TIME", "session_timeout_ms", "Maximum time between heartbeats of a member.");
+            "--session-timeout TIME",
+            "session_timeout_ms",
+            "Session timeout: the maximum time between a member's heartbeats.");
     private static final CliParameter<Map<Integer, Long>> OFFSETS =
             CliParameter.offsets("[PARTITION=OFFSET...]", "offsets", "");
     private static final CliParameter<String> END = CliParameter.choice(
@@ -45,7 +47,9 @@ public final class ConsumerGroupCliCommands {
 
     public static CliCommandGroup group() {
         CliCommandGroup group = new CliCommandGroup(
-                "group", "Manage exclusive groups, in which each partition has one reader that commits offsets.");
+                "group",
+                "Manage exclusive consumer groups, in which each partition has one consumer that commits "
+                        + "offsets.");
         addGroups(group);
         addMembers(group);
         addOffsets(group);
@@ -62,7 +66,7 @@ public final class ConsumerGroupCliCommands {
                 .with(CliParameter.choice(
                         "--strategy HOW",
                         "strategy",
-                        "How partitions are assigned to members: round-robin, range or sticky; default: round-robin.",
+                        "Partition assignment strategy: round-robin, range or sticky; default: round-robin.",
                         "round_robin",
                         "range",
                         "sticky"))
@@ -88,7 +92,7 @@ public final class ConsumerGroupCliCommands {
                                 "[MEMBER]", "member_id", "ID of the member; default: assigned by the server."),
                         SESSION_TIMEOUT)
                 .calls("group.join", result());
-        group.command("leave", "Leave a group. The other members take over the partitions.", GROUP, MEMBER)
+        group.command("leave", "Leave a group, which rebalances its partitions.", GROUP, MEMBER)
                 .calls("group.leave", done("left"));
         group.command(
                         "heartbeat",

@@ -11,11 +11,11 @@ public final class JobCliCommands {
     private static final CliParameter<String> TYPE = CliParameter.text("TYPE", "type", "");
     private static final CliParameter<String> ID = CliParameter.text("ID", "id", "");
     private static final CliParameter<String> PAYLOAD =
-            CliParameter.json("--payload JSON", "payload", "What the handler gets.");
+            CliParameter.json("--payload JSON", "payload", "The job's payload.");
     private static final CliParameter<String> ZONE =
             CliParameter.text("--time-zone ZONE", "time_zone", "Such as Europe/Berlin; UTC by default.");
-    private static final CliParameter<String> CRON =
-            CliParameter.text("--cron EXPRESSION", "cron", "Five fields, six with seconds, or a name such as @daily.");
+    private static final CliParameter<String> CRON = CliParameter.text(
+            "--cron EXPRESSION", "cron", "Cron expression: five fields, six with seconds, or a name such as @daily.");
     private static final CliParameter<String> OF_TYPE =
             CliParameter.text("--type TYPE", "type", "Only those of this type.");
     private static final CliResultPrinter OK = CliResultPrinter.done("OK");
@@ -24,20 +24,21 @@ public final class JobCliCommands {
 
     private static final List<CliParameter<?>> SETTINGS = List.of(
             CliParameter.text("--description TEXT", "description", "What its jobs do."),
-            CliParameter.text("--url URL", "url", "Address of the webhook."),
-            CliParameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
-            CliParameter.number("--concurrency COUNT", "concurrency", "Calls of the webhook at the same time."),
+            CliParameter.text("--url URL", "url", "Webhook URL."),
+            CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
+            CliParameter.number("--concurrency COUNT", "concurrency", "Maximum number of concurrent webhook calls."),
             CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a job is a dead letter."),
-            CliParameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."),
-            CliParameter.time("--lease TIME", "timeout_ms", "Time that a worker or a webhook has for an attempt."));
+            CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."),
+            CliParameter.time("--lease TIME", "timeout_ms", "Timeout of an attempt."));
 
     private static final List<CliParameter<?>> SCHEDULE = List.of(
             ZONE,
             PAYLOAD,
-            CliParameter.time("--jitter TIME", "jitter_ms", "Longest delay that is added to a tick."),
+            CliParameter.time("--jitter TIME", "jitter_ms", "Maximum jitter that is added to a tick."),
             CliParameter.choice(
                     "--missed POLICY", "missed", "Which missed ticks run: skip, one or all.", "skip", "one", "all"),
-            CliParameter.number("--missed-max COUNT", "missed_max", "Most missed ticks that run with all."),
+            CliParameter.number(
+                    "--missed-max COUNT", "missed_max", "Maximum number of missed ticks that run with all."),
             CliParameter.time("--late-max TIME", "late_ms_max", "A tick that is later than this is missed."));
 
     private JobCliCommands() {}
@@ -45,9 +46,9 @@ public final class JobCliCommands {
     public static CliCommandGroup group() {
         CliCommandGroup jobs =
                 new CliCommandGroup("jobs", "Run jobs now or by schedules, and see their history.").add(schedules());
-        jobs.command("list", "List the types of jobs.")
+        jobs.command("list", "List the job types.")
                 .lists("jobs.list", new TableColumns("type", "handler", "waiting", "running", "dead_letters"));
-        jobs.command("create", "Create a type of job. The secret of a webhook is shown only here.", TYPE)
+        jobs.command("create", "Create a job type. The secret of a webhook is shown only here.", TYPE)
                 .with(CliParameter.choice("--handler HANDLER", "handler", "worker or webhook.", "worker", "webhook")
                         .required())
                 .with(SETTINGS)
@@ -55,17 +56,19 @@ public final class JobCliCommands {
                         "jobs.create_type",
                         CliResultPrinter.done(
                                 made -> made.get("secret").textIfAny().orElse("OK")));
-        jobs.command("show", "Show a type of job.", TYPE).calls("jobs.get_type", CliResultPrinter.result());
-        jobs.command("change", "Change a type of job.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
-        jobs.command("delete", "Delete a type of job with its queue and its history.", TYPE)
+        jobs.command("show", "Show a job type.", TYPE).calls("jobs.get_type", CliResultPrinter.result());
+        jobs.command("change", "Change a job type.", TYPE).with(SETTINGS).calls("jobs.update_type", OK);
+        jobs.command("delete", "Delete a job type with its queue and its history.", TYPE)
                 .calls("jobs.delete_type", OK);
         jobs.command("run", "Publish a job, and print its id.", TYPE, PAYLOAD)
                 .with(
-                        CliParameter.time("--delay TIME", "delay_ms", "Time until a worker can receive it."),
+                        CliParameter.time("--delay TIME", "delay_ms", "Delivery delay."),
                         CliParameter.text(
-                                "--once KEY", "key", "Publish nothing if the history has a job with this key."),
-                        CliParameter.text("--correlation-id ID", "correlation_id", "Chain that the job belongs to."),
-                        CliParameter.text("--causation-id ID", "causation_id", "What has caused the job."))
+                                "--once KEY",
+                                "key",
+                                "Idempotency key: publish nothing if the history has a job with this key."),
+                        CliParameter.text("--correlation-id ID", "correlation_id", "Correlation ID."),
+                        CliParameter.text("--causation-id ID", "causation_id", "Causation ID."))
                 .calls("jobs.run", STARTED);
         jobs.command(
                         "progress",
@@ -75,9 +78,9 @@ public final class JobCliCommands {
                 .with(
                         CliParameter.number("--percent NUMBER", "progress", "From 0 to 100."),
                         CliParameter.text("--note TEXT", "note", "What the worker is doing."),
-                        CliParameter.json("--result JSON", "result", "What the job has produced."))
+                        CliParameter.json("--result JSON", "result", "The job's result."))
                 .calls("jobs.report", OK);
-        jobs.command("history", "List the runs of jobs, the newest first.", OF_TYPE)
+        jobs.command("history", "List job runs, the newest first.", OF_TYPE)
                 .with(CliParameter.text("--status STATUS", "status", "Only those with this status, such as dead."))
                 .lists(
                         "jobs.list_runs",
@@ -89,7 +92,7 @@ public final class JobCliCommands {
     }
 
     private static CliCommandGroup schedules() {
-        CliCommandGroup schedules = new CliCommandGroup("schedules", "Manage when jobs are published.");
+        CliCommandGroup schedules = new CliCommandGroup("schedules", "Manage cron schedules.");
         schedules
                 .command("list", "List the schedules.", OF_TYPE)
                 .lists(
@@ -108,9 +111,7 @@ public final class JobCliCommands {
                 .calls("jobs.update_schedule", OK);
         schedules.command("delete", "Delete a schedule.", ID).calls("jobs.delete_schedule", OK);
         schedules.command("pause", "Pause a schedule.", ID).calls("jobs.pause_schedule", OK);
-        schedules
-                .command("resume", "Continue a schedule with its next tick.", ID)
-                .calls("jobs.resume_schedule", OK);
+        schedules.command("resume", "Resume a schedule with its next tick.", ID).calls("jobs.resume_schedule", OK);
         schedules
                 .command("run", "Publish the job of a schedule now, and print its id.", ID)
                 .calls("jobs.run_schedule", STARTED);

@@ -43,13 +43,12 @@ public final class KvCliCommands {
     private static final CliParameter<Boolean> RAW =
             CliParameter.flag("--raw", "", "Print the bytes unchanged, without a newline.");
     private static final CliParameter<Duration> TTL =
-            CliParameter.time("--ttl TIME", "ttl_ms", "Time to live, such as 500ms, 30s or 2d.");
+            CliParameter.time("--ttl TIME", "ttl_ms", "TTL (time to live), such as 500ms, 30s or 2d.");
     private static final CliParameter<Instant> EXPIRE_AT =
             CliParameter.instant("--at INSTANT", "expire_at_ms", "Time of expiry, such as 2030-01-31T12:00:00Z.");
     private static final CliParameter<Duration> LIFETIME =
-            CliParameter.time("[TIME]", "ttl_ms", "Time to live, such as 30s.");
-    private static final CliParameter<Boolean> PERSIST =
-            CliParameter.flag("--persist", "persist", "Remove the expiry.");
+            CliParameter.time("[TIME]", "ttl_ms", "TTL (time to live), such as 30s.");
+    private static final CliParameter<Boolean> PERSIST = CliParameter.flag("--persist", "persist", "Remove the TTL.");
     private static final CliParameter<Boolean> PRINT_OLD = CliParameter.flag("--get", "get", "Print the old value.");
     private static final CliParameter<Long> AMOUNT =
             CliParameter.number("--by N", "amount", "Amount; default: 1.").withDefault(1L);
@@ -83,7 +82,7 @@ public final class KvCliCommands {
         kv.command("set", "Set the value of a key. Exit code 1 if a condition such as --nx was not met.")
                 .with(KEY, VALUE, BASE64)
                 .with(TTL, EXPIRE_AT)
-                .with(CliParameter.flag("--keep-ttl", "keep_ttl", "Keep the current expiry."))
+                .with(CliParameter.flag("--keep-ttl", "keep_ttl", "Keep the current TTL."))
                 .with(CliParameter.flag("--nx", "nx", "Only if the key does not exist."))
                 .with(CliParameter.flag("--xx", "xx", "Only if the key exists."))
                 .with(CliParameter.number(
@@ -97,7 +96,7 @@ public final class KvCliCommands {
                 });
         kv.command("getdel", "Delete a key and print its value.", KEY, RAW)
                 .calls("kv.getdel", KvCliCommands::printValue);
-        kv.command("getex", "Print the value of a key and change its expiry.", KEY, TTL, EXPIRE_AT, PERSIST, RAW)
+        kv.command("getex", "Print the value of a key and change its TTL.", KEY, TTL, EXPIRE_AT, PERSIST, RAW)
                 .runs(KvCliCommands::getAndExpire);
         kv.command("mget", "Print the values of several keys. Exit code 1 if one of them does not exist.", KEYS)
                 .calls("kv.mget", KvCliCommands::printValues);
@@ -134,12 +133,12 @@ public final class KvCliCommands {
     }
 
     private static void addKeys(CliCommandGroup kv) {
-        kv.command("expire", "Set the expiry of a key. Exit code 1 if the key does not exist.")
+        kv.command("expire", "Set the TTL of a key. Exit code 1 if the key does not exist.")
                 .with(KEY, LIFETIME, EXPIRE_AT)
                 .runs(KvCliCommands::expire);
-        kv.command("persist", "Remove the expiry of a key. Exit code 1 if it had none.", KEY)
+        kv.command("persist", "Remove the TTL of a key. Exit code 1 if it had none.", KEY)
                 .calls("kv.persist", KvCliCommands::printChanged);
-        kv.command("ttl", "Print the remaining time to live of a key. Exit code 1 if the key does not exist.", KEY)
+        kv.command("ttl", "Print the remaining TTL of a key. Exit code 1 if the key does not exist.", KEY)
                 .calls("kv.ttl", KvCliCommands::printLifetime);
         kv.command("type", "Print the type of a value.", KEY)
                 .calls(

@@ -9,14 +9,14 @@ public final class RateLimitCliCommands {
     private RateLimitCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup limit = new CliCommandGroup("limit", "Limit how often something happens.");
-        limit.command("take", "Ask whether something is allowed once more. Exit code 1 if it is not.")
+        CliCommandGroup limit = new CliCommandGroup("limit", "Use rate limiters.");
+        limit.command("take", "Take tokens from a rate limiter. Exit code 1 if the limit is exceeded.")
                 .with(CliParameter.text("KEY", "key", "The name of the limiter, such as login:ann."))
-                .with(CliParameter.number("--rate N", "rate", "How many times in each period.")
+                .with(CliParameter.number("--rate N", "rate", "Tokens per period.")
                         .required())
                 .with(CliParameter.time("--period TIME", "period_ms", "Such as 1m; default: 1s."))
-                .with(CliParameter.number("--burst N", "burst", "How many times at once; default: as --rate."))
-                .with(CliParameter.number("--quantity N", "quantity", "How many times it counts; default: 1."))
+                .with(CliParameter.number("--burst N", "burst", "Burst size; default: as --rate."))
+                .with(CliParameter.number("--quantity N", "quantity", "Cost in tokens; default: 1."))
                 .calls(
                         "limit.take",
                         CliResultPrinter.result()

@@ -30,7 +30,7 @@ final class AiProviderCliCommands {
                     }
                     return LogProjectCliCommands.print(run, shown, List.of(Map.entry("available", available)));
                 });
-        ai.command("use", "Choose the providers of a project, in the order in which they are asked.", PROJECT)
+        ai.command("use", "Choose the providers of a project, in fallback order.", PROJECT)
                 .with(CliParameter.texts("PROVIDER[:MODEL]...", "providers", ""))
                 .calls("logs.set_ai", done("OK"));
         ai.command("off", "Let a project use no provider.", PROJECT).calls("logs.set_ai", done("OK"));

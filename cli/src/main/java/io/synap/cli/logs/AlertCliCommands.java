@@ -27,14 +27,14 @@ final class AlertCliCommands {
             "performance");
 
     private static final List<CliParameter<?>> RULE = List.of(
-            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--name TEXT", "name", "Display name."),
             CliParameter.text("--pattern ID", "pattern_id", "Only the records of this pattern."),
             CliParameter.text("--level LEVEL", "level", "Only records of at least this level."),
             CliParameter.pairs(
                     "--filter NAME=VALUE", "filters", "Filter on records, such as source=web; can be repeated."),
             CliParameter.texts("--group-by LABEL", "group_by", "One alert for each value; can be repeated."),
-            CliParameter.time("--window TIME", "window_ms", "Time over which the condition looks back."),
-            CliParameter.decimal("--threshold NUMBER", "threshold", "Number with which the value is compared."),
+            CliParameter.time("--window TIME", "window_ms", "Evaluation window."),
+            CliParameter.decimal("--threshold NUMBER", "threshold", "Threshold for the value."),
             AnomalyCliCommands.SENSITIVITY,
             CliParameter.text("--query LOGQL", "query", "Metric query."),
             CliParameter.choice(
@@ -44,11 +44,11 @@ final class AlertCliCommands {
                     "metric",
                     "Of requests: error_rate, p50, p95, p99 or count. Of the performance: all, cpu, event_loop, memory,"
                             + " data, disk, error_rate, regression or custom.NAME."),
-            CliParameter.number("--min-count COUNT", "min_count", "Least number of requests in the window."),
+            CliParameter.number("--min-count COUNT", "min_count", "Minimum number of requests in the window."),
             CliParameter.time("--delay TIME", "delay_ms", "How long a query waits for late lines."),
-            CliParameter.time("--interval TIME", "interval_ms", "Time between evaluations."),
+            CliParameter.time("--interval TIME", "interval_ms", "Evaluation interval."),
             CliParameter.time("--for TIME", "for_ms", "How long the condition must hold."),
-            CliParameter.time("--cooldown TIME", "cooldown_ms", "Least time between notifications of a group."),
+            CliParameter.time("--cooldown TIME", "cooldown_ms", "Cooldown between notifications of a group."),
             CliParameter.choice(
                     "--severity WORD", "severity", "info, warning or critical.", "info", "warning", "critical"),
             CliParameter.pairs("--label NAME=VALUE", "labels", "Label for receivers and silences; can be repeated."),
@@ -57,16 +57,17 @@ final class AlertCliCommands {
 
     private static final List<CliParameter<?>> CHANNEL = List.of(
             CliParameter.text("--room ROOM", "room", "Room that gets the events."),
-            CliParameter.text("--url URL", "url", "Address of the webhook."),
-            CliParameter.text("--secret SECRET", "secret", "Signs the webhook; by default the server makes one."),
+            CliParameter.text("--url URL", "url", "Webhook URL."),
+            CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
             CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
             CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
-            CliParameter.time("--backoff TIME", "backoff_ms", "Pause after the first failed attempt."));
+            CliParameter.time("--backoff TIME", "backoff_ms", "Backoff after the first failed attempt."));
 
     private AlertCliCommands() {}
 
     static CliCommandGroup group() {
-        CliCommandGroup alerts = new CliCommandGroup("alerts", "Be notified of what happens in the logs.")
+        CliCommandGroup alerts = new CliCommandGroup(
+                        "alerts", "Manage alerts on logs, requests and server performance.")
                 .add(rules())
                 .add(channels())
                 .add(silences());
@@ -95,7 +96,7 @@ final class AlertCliCommands {
     }
 
     private static CliCommandGroup rules() {
-        CliCommandGroup rules = new CliCommandGroup("rules", "Manage the conditions that are watched.");
+        CliCommandGroup rules = new CliCommandGroup("rules", "Manage alert rules.");
         rules.command("list", "List the rules of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists("logs.list_alert_rules", new TableColumns("id", "type", "state", "firing", "last_error"));
         rules.command("create", "Create a rule.", PROJECT, ID, KIND.required())
@@ -116,7 +117,7 @@ final class AlertCliCommands {
     }
 
     private static CliCommandGroup channels() {
-        CliCommandGroup channels = new CliCommandGroup("channels", "Manage where notifications go.");
+        CliCommandGroup channels = new CliCommandGroup("channels", "Manage notification channels.");
         channels.command("list", "List the channels of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists("logs.list_channels", new TableColumns("id", "type", "waiting", "dead_letters", "last_error"));
         channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
@@ -136,14 +137,14 @@ final class AlertCliCommands {
                 .calls("logs.delete_channel", OK);
         channels.command("test", "Send a notification to a channel.", PROJECT, ID)
                 .calls("logs.test_channel", CliResultPrinter.result());
-        channels.command("dead", "List what a channel has not delivered.", PROJECT, ID)
+        channels.command("dead", "List the dead letters of a channel.", PROJECT, ID)
                 .lists(
                         "logs.list_dead_notifications",
                         new TableColumns("message_id")
                                 .instant("died", "died_ms")
                                 .column("reason")
                                 .column("error"));
-        channels.command("redrive", "Send the dead letters of a channel again.", PROJECT, ID)
+        channels.command("redrive", "Redrive the dead letters of a channel.", PROJECT, ID)
                 .with(CliParameter.texts("--message ID", "message_ids", "Only this one; can be repeated."))
                 .calls("logs.redrive_notifications", COUNT);
         channels.command("purge", "Delete the dead letters of a channel.", PROJECT, ID)
@@ -152,7 +153,7 @@ final class AlertCliCommands {
     }
 
     private static CliCommandGroup silences() {
-        CliCommandGroup silences = new CliCommandGroup("silences", "Hold back notifications for a time.");
+        CliCommandGroup silences = new CliCommandGroup("silences", "Manage silences, which suppress notifications.");
         silences.command("list", "List the silences of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists(
                         "logs.list_silences",

@@ -20,9 +20,9 @@ final class AnomalyCliCommands {
             CliParameter.texts("--with PROJECT", "projects", "A further project; can be repeated.");
     private static final CliParameter<Boolean> ERRORS = CliParameter.flag("--errors", "", "Only pairs with errors.");
     private static final List<CliParameter<?>> LIMITS = List.of(
-            CliParameter.number("--limit N", "limit", "Show at most so many; default: 100."),
+            CliParameter.number("--limit N", "limit", "Maximum number of results; default: 100."),
             CliParameter.time(
-                    "--time-limit TIME", "timeout_ms", "Answer after this time with what was read; default: 10s."));
+                    "--time-limit TIME", "timeout_ms", "Timeout, after which the result is partial; default: 10s."));
 
     /** The server can wait for its turn, and then calculate for a minute. */
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -37,7 +37,7 @@ final class AnomalyCliCommands {
                 .column("level")
                 .column("pattern", "template")
                 .column("explanation");
-        logs.command("anomalies", "Find what is unusual in a project.", PROJECT, SENSITIVITY)
+        logs.command("anomalies", "Detect anomalies in a project.", PROJECT, SENSITIVITY)
                 .with(
                         CliParameter.choices(
                                 "--kind KIND",
@@ -60,19 +60,13 @@ final class AnomalyCliCommands {
         TableColumns pairs = new TableColumns("support", "confidence", "lift", "lag_ms", "direction")
                 .column("first", "first", AnomalyCliCommands::party)
                 .column("second", "second", AnomalyCliCommands::party);
-        logs.command(
-                        "correlations",
-                        "Find the patterns that follow each other.",
-                        PROJECT,
-                        PROJECTS,
-                        ERRORS,
-                        SENSITIVITY)
+        logs.command("correlations", "Find correlated patterns.", PROJECT, PROJECTS, ERRORS, SENSITIVITY)
                 .with(
                         CliParameter.choice(
                                 "--by WHAT", "by", "pattern, source or project.", "pattern", "source", "project"),
                         CliParameter.flag("--across", "across", "Only pairs from different sources or projects."),
-                        CliParameter.time("--lag TIME", "lag_ms", "The longest time between the two; default: 1m."),
-                        CliParameter.number("--support N", "support_min", "The fewest cases of a pair; default: 3."))
+                        CliParameter.time("--lag TIME", "lag_ms", "Maximum lag between the two; default: 1m."),
+                        CliParameter.number("--support N", "support_min", "Minimum support of a pair; default: 3."))
                 .with(LogReadCliCommands.filters())
                 .with(LIMITS)
                 .runs(run -> print(
@@ -95,12 +89,13 @@ final class AnomalyCliCommands {
                 .column("message");
         logs.command(
                         "timeline",
-                        "Put the files and sources on one timeline, and compare their clocks.",
+                        "Put the files and sources on one timeline, and estimate their clock skew.",
                         PROJECT,
                         PROJECTS)
                 .with(
                         CliParameter.flag("--apply-skew", "apply_skew", "Correct the times by the estimated skews."),
-                        CliParameter.text("--reference ID", "reference", "The source or file whose clock is right."),
+                        CliParameter.text(
+                                "--reference ID", "reference", "The source or file with the reference clock."),
                         CliParameter.time(
                                 "--skew-max TIME",
                                 "skew_max_ms",

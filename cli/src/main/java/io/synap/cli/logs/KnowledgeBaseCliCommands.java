@@ -55,13 +55,14 @@ final class KnowledgeBaseCliCommands {
     private KnowledgeBaseCliCommands() {}
 
     static CliCommandGroup group() {
-        CliCommandGroup knowledge = new CliCommandGroup("knowledge", "Keep the causes and solutions of errors.");
+        CliCommandGroup knowledge =
+                new CliCommandGroup("knowledge", "Manage the knowledge base of error causes and solutions.");
         knowledge
                 .command("suggest", "Find the entries that fit a pattern or a message.", PROJECT)
                 .with(
                         CliParameter.text("--pattern ID", "pattern_id", "The id of a pattern."),
                         CliParameter.content("--text TEXT", "text", "A message or a question; also @FILE, or -."),
-                        CliParameter.number("-n, --limit N", "limit", "At most so many; default: 5."))
+                        CliParameter.number("-n, --limit N", "limit", "Maximum number of entries; default: 5."))
                 .calls("logs.knowledge.suggest", KnowledgeBaseCliCommands::printSuggestions);
         knowledge
                 .command(
@@ -112,7 +113,7 @@ final class KnowledgeBaseCliCommands {
         knowledge
                 .command(
                         "delete",
-                        "Hide an entry, or remove it.",
+                        "Soft-delete an entry, or remove it.",
                         PROJECT,
                         ID,
                         LogProjectCliCommands.HARD,

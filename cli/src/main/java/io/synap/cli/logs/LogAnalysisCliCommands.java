@@ -52,7 +52,7 @@ final class LogAnalysisCliCommands {
                 .with(
                         CliParameter.text("--file ID", "file", "Analyse this uploaded file."),
                         CliParameter.text("--room ROOM", "room", "Analyse the events of this room."),
-                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.text("--name TEXT", "name", "Display name."),
                         CliParameter.flag("--wait", "wait", "Wait up to 20 seconds for its end."),
                         CliParameter.flag("--refresh", "refresh", "Also if the same result is stored."))
                 .with(FILTERS)

@@ -44,9 +44,9 @@ final class LogAssistantCliCommands {
             CliParameter.text("--analysis ID", "analysis", "The analysis; default: the latest."),
             CliParameter.choice(
                     "--ai MODE", "ai", "auto, required (fail without a model) or off.", "auto", "required", "off"),
-            CliParameter.number("--budget TOKENS", "budget", "The most tokens of the prompt; default: 4000."),
+            CliParameter.number("--budget TOKENS", "budget", "Maximum tokens of the prompt; default: 4000."),
             CliParameter.number(
-                    "--answer-tokens TOKENS", "answer_tokens", "The most tokens of the answer; default: 2048."),
+                    "--answer-tokens TOKENS", "answer_tokens", "Maximum tokens of the answer; default: 2048."),
             CliParameter.flag("--fresh", "fresh", "Ask the model although an answer is cached."),
             PREVIEW);
 

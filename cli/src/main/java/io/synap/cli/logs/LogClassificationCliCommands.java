@@ -32,12 +32,8 @@ final class LogClassificationCliCommands {
     private LogClassificationCliCommands() {}
 
     static CliCommandGroup group() {
-        CliCommandGroup classes = new CliCommandGroup("classes", "Show and correct the categories of errors.");
-        classes.command(
-                        "list",
-                        "List the patterns of errors with their classes.",
-                        PROJECT,
-                        LogProjectCliCommands.SEARCH)
+        CliCommandGroup classes = new CliCommandGroup("classes", "Show and correct error categories.");
+        classes.command("list", "List error patterns with their classes.", PROJECT, LogProjectCliCommands.SEARCH)
                 .with(
                         CliParameter.choice(
                                 "--category NAME",

@@ -57,7 +57,7 @@ final class LogExportCliCommand {
 
     static void addTo(CliCommandGroup logs) {
         logs.command("export", "Write records, or the report or a table of an analysis, to a file.", PROJECT, FILE)
-                .with(FORMAT, ANALYSIS, CliParameter.flag("--redact", "redact", "Replace secrets and personal data."))
+                .with(FORMAT, ANALYSIS, CliParameter.flag("--redact", "redact", "Redact secrets and personal data."))
                 .with(OF_ANALYSIS)
                 .with(OF_RECORDS)
                 .with(OF_CSV)

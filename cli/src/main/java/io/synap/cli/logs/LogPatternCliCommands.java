@@ -50,18 +50,18 @@ final class LogPatternCliCommands {
                                 run.request().json("ignored", Boolean.toString(!run.has(UNDO))))));
         patterns.command(
                         "merge",
-                        "Make one pattern of several, with the id of the first.",
+                        "Merge patterns; the result has the id of the first.",
                         PROJECT,
                         CliParameter.texts("ID...", "ids", ""))
                 .calls("logs.merge_patterns", EDITED);
-        patterns.command("split", "Give the values of a variable patterns of their own.", PROJECT, ID, VARIABLE, UNDO)
+        patterns.command("split", "Split a pattern by the values of a variable.", PROJECT, ID, VARIABLE, UNDO)
                 .runs(run -> {
                     if (run.has(UNDO) && run.has(VARIABLE)) {
                         throw run.misused("use either --variable or --undo");
                     }
                     return EDITED.print(run, run.call(run.has(UNDO) ? "logs.undo_split" : "logs.split_pattern"));
                 });
-        patterns.command("remine", "Find and count the patterns again, from the retained records.", PROJECT)
+        patterns.command("remine", "Mine the patterns again, from the retained records.", PROJECT)
                 .calls("logs.remine", EDITED)
                 .confirm("Replace the counts of %s by those of its retained records?");
         return patterns;
@@ -70,10 +70,10 @@ final class LogPatternCliCommands {
     private static void addFind(CliCommandGroup patterns) {
         patterns.command(
                         "find",
-                        "Find the patterns that answer a question.",
+                        "Find patterns by semantic search.",
                         PROJECT,
                         CliParameter.text("QUESTION", "question", ""),
-                        CliParameter.number("--limit N", "limit", "The most patterns; default: 10."))
+                        CliParameter.number("--limit N", "limit", "Maximum number of patterns; default: 10."))
                 .calls(
                         "logs.find_patterns",
                         (run, found) -> LogProjectCliCommands.print(

@@ -21,19 +21,16 @@ public final class LogProjectCliCommands {
     static final CliParameter<String> SEARCH =
             CliParameter.text("--search WORDS", "search", "Only those with all these words.");
     static final CliParameter<Boolean> DELETED =
-            CliParameter.flag("--deleted", "deleted", "List those that were deleted softly.");
+            CliParameter.flag("--deleted", "deleted", "List the soft-deleted ones.");
 
     static final CliParameter<Boolean> HARD =
-            CliParameter.flag("--hard", "hard", "Remove it for ever, with all that belongs to it.");
+            CliParameter.flag("--hard", "hard", "Remove it permanently, with all that belongs to it.");
     private static final List<CliParameter<?>> SETTINGS = List.of(
-            CliParameter.text("--name TEXT", "name", "Name for people."),
+            CliParameter.text("--name TEXT", "name", "Display name."),
             CliParameter.text("--description TEXT", "description", "What it is about."),
             CliParameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
-            CliParameter.time("--keep-for TIME", "retention_ms", "How long records are kept; 0s for no limit."),
-            CliParameter.size(
-                    "--keep-bytes SIZE",
-                    "retention_bytes",
-                    "Compressed size of the records that are kept; 0 for no limit."));
+            CliParameter.time("--keep-for TIME", "retention_ms", "Retention time; 0s for no limit."),
+            CliParameter.size("--keep-bytes SIZE", "retention_bytes", "Retention size, compressed; 0 for no limit."));
 
     private LogProjectCliCommands() {}
 
@@ -77,14 +74,9 @@ public final class LogProjectCliCommands {
         projects.command("change", "Change the settings of a project.", PROJECT)
                 .with(SETTINGS)
                 .calls("logs.update_project", done("OK"));
-        projects.command(
-                        "delete",
-                        "Hide a project until it is restored, or remove it.",
-                        PROJECT,
-                        HARD,
-                        ConfirmationPrompt.YES)
+        projects.command("delete", "Soft-delete a project, or remove it.", PROJECT, HARD, ConfirmationPrompt.YES)
                 .runs(run -> delete(run, "logs.delete_project", "the project with all its records"));
-        projects.command("restore", "Restore a project that was deleted softly.", PROJECT)
+        projects.command("restore", "Restore a soft-deleted project.", PROJECT)
                 .calls("logs.restore_project", done("OK"));
         return projects;
     }
@@ -100,7 +92,7 @@ public final class LogProjectCliCommands {
                 .calls("logs.get_file", result());
         files.command(
                         "delete",
-                        "Hide a file and its records, or remove them.",
+                        "Soft-delete a file and its records, or remove them.",
                         PROJECT,
                         id,
                         HARD,

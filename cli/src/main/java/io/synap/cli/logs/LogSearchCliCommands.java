@@ -24,7 +24,7 @@ final class LogSearchCliCommands {
     private static final List<CliParameter<?>> RANGE =
             List.of(SINCE, LogReadCliCommands.FROM, CliParameter.instant("--to TIME", "to", "End before this time."));
     private static final List<CliParameter<?>> PAGE = List.of(
-            CliParameter.number("-n, --limit N", "limit", "The most records, up to 1000; default: 100."),
+            CliParameter.number("-n, --limit N", "limit", "Maximum number of records, up to 1000; default: 100."),
             CliParameter.text("--cursor CURSOR", "cursor", "Continue with older records."),
             LogReadCliCommands.RAW);
     private static final List<CliParameter<?>> FILTERS =
@@ -39,7 +39,7 @@ final class LogSearchCliCommands {
                 .with(RANGE)
                 .with(PAGE)
                 .runs(run -> records(run, call(run, "logs.search")));
-        logs.command("histogram", "Count the records that match by steps of time.", PROJECT, QUERY)
+        logs.command("histogram", "Print a histogram of the matching records over time.", PROJECT, QUERY)
                 .with(FILTERS)
                 .with(RANGE)
                 .with(
@@ -61,9 +61,9 @@ final class LogSearchCliCommands {
                         QUERY)
                 .with(FILTERS)
                 .with(RANGE)
-                .with(CliParameter.number("-n, --limit N", "limit", "The most values; default: 10."))
+                .with(CliParameter.number("-n, --limit N", "limit", "Maximum number of values; default: 10."))
                 .runs(run -> table(run, call(run, "logs.top_values"), "values", new TableColumns("count", "value")));
-        logs.command("index", "Show how much of a project the search index has.", PROJECT)
+        logs.command("index", "Show the status of a project's search index.", PROJECT)
                 .calls("logs.index_status", CliResultPrinter.result());
         logs.add(saved());
     }
@@ -71,7 +71,7 @@ final class LogSearchCliCommands {
     private static CliCommandGroup saved() {
         CliCommandGroup saved = new CliCommandGroup("searches", "Manage saved searches.");
         List<CliParameter<?>> texts = List.of(
-                CliParameter.text("--name TEXT", "name", "Name for people."),
+                CliParameter.text("--name TEXT", "name", "Display name."),
                 CliParameter.text("--description TEXT", "description", "What it finds."));
         String about = "The arguments of a search, such as {\"q\":\"timeout\",\"last_ms\":3600000}.";
         saved.command("list", "List the saved searches of a project.", PROJECT, LogProjectCliCommands.SEARCH)

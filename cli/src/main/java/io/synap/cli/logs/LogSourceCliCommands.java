@@ -21,7 +21,7 @@ final class LogSourceCliCommands {
     private LogSourceCliCommands() {}
 
     static CliCommandGroup group() {
-        CliCommandGroup sources = new CliCommandGroup("sources", "Manage where the server gets lines from.");
+        CliCommandGroup sources = new CliCommandGroup("sources", "Manage log sources.");
         sources.command(
                         "list",
                         "List the sources of a project.",
@@ -42,11 +42,11 @@ final class LogSourceCliCommands {
                                         "http",
                                         "push")
                                 .required(),
-                        CliParameter.text("--name TEXT", "name", "Name for people."),
+                        CliParameter.text("--name TEXT", "name", "Display name."),
                         CliParameter.number("--port PORT", "port", "Port of a syslog or GELF listener."),
                         CliParameter.choice(
                                 "--protocol PROTOCOL", "protocol", "tcp, udp or both.", "tcp", "udp", "both"),
-                        CliParameter.text("--path PATH", "path", "File on the server to follow."),
+                        CliParameter.text("--path PATH", "path", "File on the server to tail."),
                         CliParameter.choice(
                                 "--from PLACE",
                                 "from",
@@ -62,7 +62,7 @@ final class LogSourceCliCommands {
         sources.command("show", "Show a source with its state and its counts.", PROJECT, ID)
                 .calls("logs.get_source", CliResultPrinter.result());
         sources.command("stop", "Stop a source.", PROJECT, ID).calls("logs.stop_source", STATE);
-        sources.command("start", "Start a source that is stopped, failing or deleted softly.", PROJECT, ID)
+        sources.command("start", "Start a source that is stopped, failing or soft-deleted.", PROJECT, ID)
                 .calls("logs.start_source", STATE);
         sources.command("delete", "Stop and delete a source. Its records stay.", PROJECT, ID)
                 .with(CliParameter.flag("--hard", "hard", "Also remove its position and its counts."))

@@ -23,7 +23,8 @@ final class ShareLinkCliCommands {
     private ShareLinkCliCommands() {}
 
     static CliCommandGroup group() {
-        CliCommandGroup shares = new CliCommandGroup("share", "Show an analysis to people without a login.");
+        CliCommandGroup shares =
+                new CliCommandGroup("share", "Manage share links, which show an analysis without a login.");
         shares.command(
                         "create",
                         "Create a link, and print it once.",
@@ -31,12 +32,12 @@ final class ShareLinkCliCommands {
                         CliParameter.text("ANALYSIS", "analysis_id", ""))
                 .with(
                         CliParameter.text("--name TEXT", "name", "Name in the list, such as for whom it is."),
-                        CliParameter.time("--expires-in TIME", "expires_in_ms", "How long it works. Default: 7d."),
+                        CliParameter.time("--expires-in TIME", "expires_in_ms", "TTL of the link. Default: 7d."),
                         CliParameter.number(
-                                "--max-views N", "max_views", "How often it shows the report. Default: no limit."),
+                                "--max-views N", "max_views", "Maximum number of views. Default: no limit."),
                         PASSWORD,
                         CliParameter.bool(
-                                "--redact BOOLEAN", "redact", "Hide secrets and personal data. Default: true."))
+                                "--redact BOOLEAN", "redact", "Redact secrets and personal data. Default: true."))
                 .runs(ShareLinkCliCommands::create);
         shares.command("list", "List the links of a project, the newest first.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists(
@@ -49,7 +50,7 @@ final class ShareLinkCliCommands {
                                 .column("password", "has_password")
                                 .instant("expires", "expires_ms")
                                 .column("name"));
-        shares.command("revoke", "End a link.", PROJECT, CliParameter.text("ID", "id", ""))
+        shares.command("revoke", "Revoke a link.", PROJECT, CliParameter.text("ID", "id", ""))
                 .calls("logs.revoke_share", CliResultPrinter.done("OK"));
         return shares;
     }

@@ -13,21 +13,22 @@ final class TicketCliCommands {
     private static final CliParameter<String> SEVERITY = CliParameter.choice(
             "--severity LEVEL",
             "severity",
-            "How urgent it is.",
+            "The ticket's severity.",
             LogClassificationCliCommands.SEVERITIES.toArray(String[]::new));
     private static final CliParameter<String> STATUS = CliParameter.choice(
-            "--status STATUS", "status", "How far it is.", "open", "in_progress", "resolved", "closed");
+            "--status STATUS", "status", "The ticket's status.", "open", "in_progress", "resolved", "closed");
 
     private TicketCliCommands() {}
 
     static void addTo(CliCommandGroup logs) {
-        logs.command("context", "Show an analysis for a language model, within a budget of tokens.", PROJECT)
+        logs.command("context", "Show an analysis for a language model, within a token budget.", PROJECT)
                 .with(
                         CliParameter.text("--analysis ID", "analysis", "Default: the one that was completed last."),
                         CliParameter.choice("--tier TIER", "tier", "Default: standard.", "minimal", "standard", "full"),
                         CliParameter.text("--cursor CURSOR", "cursor", "Continue after an earlier answer."))
                 .calls("logs.context", CliResultPrinter.result());
-        CliCommandGroup tickets = new CliCommandGroup("tickets", "Keep problems with a copy of their evidence.");
+        CliCommandGroup tickets =
+                new CliCommandGroup("tickets", "Manage tickets, which keep a copy of their evidence.");
         tickets.command("create", "Create a ticket.", PROJECT, CliParameter.text("TITLE", "title", ""), SEVERITY)
                 .with(
                         CliParameter.text("--description TEXT", "description", "What is wrong, and what to do."),

@@ -40,7 +40,7 @@ public final class ApiTrafficCliCommands {
                 .with(FILTERS)
                 .with(RANGE)
                 .lists("monitor.list_metrics", figures(endpoint(new TableColumns().column("start", "windowStart"))));
-        api.command("sum", "Add up a range, by default the last hour, as a series and in total.", SIZE)
+        api.command("sum", "Aggregate a range, by default the last hour, as a series and in total.", SIZE)
                 .with(FILTERS)
                 .with(RANGE)
                 .calls("monitor.get_aggregate", ApiTrafficCliCommands::printSums);

@@ -21,7 +21,8 @@ public final class PresenceCliCommands {
     private PresenceCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup presence = new CliCommandGroup("presence", "Show the members of rooms, or join a room.");
+        CliCommandGroup presence =
+                new CliCommandGroup("presence", "Presence: show the members of rooms, or join a room.");
         presence.command("list", "List the members of a room.", ROOM).lists("presence.list", MEMBERS);
         presence.command(
                         "join",

@@ -23,7 +23,7 @@ public final class BenchmarkCliCommands {
     private BenchmarkCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup group = new CliCommandGroup("benchmark", "Let a running server measure itself.");
+        CliCommandGroup group = new CliCommandGroup("benchmark", "Run the server's built-in benchmark.");
         group.command(
                         "run",
                         "Run the benchmark and wait. Exit code 1 if it fails, or is 25 percent slower than before.")
@@ -38,7 +38,7 @@ public final class BenchmarkCliCommands {
                                 "pubsub"),
                         CliParameter.time(
                                 "--for TIME", "duration_ms", "Time for each operation, up to 10s; default 2s."),
-                        CliParameter.number("--clients COUNT", "clients", "Threads that call, up to 8; default 1."),
+                        CliParameter.number("--clients COUNT", "clients", "Client threads, up to 8; default 1."),
                         CliParameter.size("--value-size SIZE", "value_bytes", "Up to 4096 bytes; default 64."))
                 .runs(BenchmarkCliCommands::run);
         group.command("list", "List the last runs.")
@@ -54,7 +54,7 @@ public final class BenchmarkCliCommands {
                                         .column("value_bytes")));
         group.command("show", "Show a run.", ID).calls("benchmark.get", BenchmarkCliCommands::print);
         group.command("report", "Print a run as a web page.", ID).runs(BenchmarkCliCommands::report);
-        group.command("cancel", "End a run.", ID).calls("benchmark.cancel", BenchmarkCliCommands::print);
+        group.command("cancel", "Cancel a run.", ID).calls("benchmark.cancel", BenchmarkCliCommands::print);
         return group;
     }
 

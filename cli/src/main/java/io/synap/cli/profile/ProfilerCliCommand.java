@@ -38,7 +38,7 @@ public final class ProfilerCliCommand {
     private ProfilerCliCommand() {}
 
     public static CliCommand command() {
-        return new CliCommand("profile", "Record where a running server spends its time, and write a flame graph.")
+        return new CliCommand("profile", "Profile a running server, and write a flame graph.")
                 .with(FOR, EVENT, OUT, COLLAPSED)
                 .runs(ProfilerCliCommand::record);
     }

@@ -39,7 +39,7 @@ public final class PubSubCliCommands {
                 .with(CliParameter.choice(
                         "--policy WHAT",
                         "policy",
-                        "What the server does if this subscriber is too slow: disconnect or drop-oldest.",
+                        "Slow consumer policy: disconnect or drop-oldest.",
                         "disconnect",
                         "drop-oldest"))
                 .with(CliParameter.number(

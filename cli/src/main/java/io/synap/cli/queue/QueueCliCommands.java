@@ -85,13 +85,13 @@ public final class QueueCliCommands {
                 .with(CliParameter.choice(
                         "--overflow WHAT",
                         "overflow",
-                        "What happens if the queue is full: reject or drop_oldest.",
+                        "Overflow policy of a full queue: reject or drop_oldest.",
                         "reject",
                         "drop_oldest"))
                 .with(CliParameter.time(
                         "--lease TIME",
                         "lease_ms",
-                        "Time in which a consumer must acknowledge a message, such as 30s."))
+                        "Lease (visibility timeout) in which a consumer must acknowledge a message, such as 30s."))
                 .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
@@ -99,21 +99,20 @@ public final class QueueCliCommands {
                 .with(CliParameter.number("--priority 0-9", "default_priority", "Default priority of messages."))
                 .with(CliParameter.number(
                         "--prefetch N", "prefetch", "Maximum number of unacknowledged messages of one consumer."))
-                .with(CliParameter.time("--ttl TIME", "message_ttl_ms", "Default time to live of messages."))
-                .with(CliParameter.time(
-                        "--dedup-window TIME", "dedup_window_ms", "Time for which deduplication IDs are remembered."))
+                .with(CliParameter.time("--ttl TIME", "message_ttl_ms", "Default message TTL."))
+                .with(CliParameter.time("--dedup-window TIME", "dedup_window_ms", "Deduplication window."))
                 .with(CliParameter.time(
                         "--backoff-min TIME",
                         "backoff_min_ms",
-                        "Delay before the second delivery. It doubles with each further delivery."))
-                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
+                        "Backoff before the first redelivery. It doubles with each further delivery."))
+                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum redelivery backoff."))
                 .with(CliParameter.number(
                         "--fairness-every N",
                         "fairness_every",
                         "Every Nth delivery is a message of the lowest priority."))
                 .with(CliParameter.number("--dead-max N", "dead_letters_max", "Maximum number of dead letters."))
                 .with(CliParameter.time(
-                        "--dead-retention TIME", "dead_letter_retention_ms", "Time for which dead letters are kept."))
+                        "--dead-retention TIME", "dead_letter_retention_ms", "Dead letter retention time."))
                 .calls("queue.create", done(result -> result.get("created").flag() ? "created" : "changed"));
     }
 
@@ -122,7 +121,7 @@ public final class QueueCliCommands {
                 .with(QUEUE, PAYLOAD)
                 .with(CliParameter.number("--priority 0-9", "priority", "Priority; 9 is the highest."))
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the first delivery."))
-                .with(CliParameter.time("--ttl TIME", "ttl_ms", "Time after which the message becomes a dead letter."))
+                .with(CliParameter.time("--ttl TIME", "ttl_ms", "TTL, after which the message becomes a dead letter."))
                 .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
@@ -149,7 +148,7 @@ public final class QueueCliCommands {
     private static void addDeliveries(CliCommandGroup queue) {
         queue.add(QueueReceiveCliCommands.receive());
         queue.command("ack", "Acknowledge messages.", QUEUE, RECEIPTS).runs(run -> settle(run, "ack", "acknowledged"));
-        queue.command("nack", "Return messages to the queue: at once, after a delay, or after the queue's backoff.")
+        queue.command("nack", "Requeue messages: at once, after a delay, or after the queue's backoff.")
                 .with(QUEUE, RECEIPTS)
                 .with(CliParameter.time("--delay TIME", "delay_ms", "Time before the next delivery."))
                 .with(CliParameter.flag("--backoff", "backoff", "Wait for the queue's backoff."), ERROR)
@@ -157,8 +156,7 @@ public final class QueueCliCommands {
         queue.command("reject", "Turn messages into dead letters.", QUEUE, RECEIPTS, ERROR)
                 .runs(run -> settle(run, "reject", "rejected"));
         queue.command("extend", "Extend leases.", QUEUE, RECEIPTS)
-                .with(CliParameter.time(
-                                "--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time("--lease TIME", "lease_ms", "New lease duration, starting now, such as 30s.")
                         .required())
                 .runs(run -> settle(run, "extend", "extended"));
         queue.add(QueueReceiveCliCommands.consume());
@@ -201,7 +199,8 @@ public final class QueueCliCommands {
 
     private static CliCommandGroup deadLetters() {
         CliCommandGroup dead = new CliCommandGroup(
-                "dead", "Manage dead letters: messages that were rejected, expired, or delivered too often.");
+                "dead",
+                "Manage the dead-letter queue: messages that were rejected, expired, or delivered too " + "often.");
         dead.command("list", "List dead letters, oldest first.", QUEUE)
                 .with(DeadLetterCliActions.FILTER)
                 .lists("queue.dead", DEAD_LETTERS);

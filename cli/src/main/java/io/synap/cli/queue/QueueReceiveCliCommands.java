@@ -25,10 +25,10 @@ final class QueueReceiveCliCommands {
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     private static final CliParameter<String> CONSUMER = CliParameter.text(
-                    "--consumer NAME", "consumer", "Name of the consumer; default: cli.")
+                    "--consumer NAME", "consumer", "Consumer name; default: cli.")
             .withDefault("cli");
     private static final CliParameter<Duration> LEASE =
-            CliParameter.time("--lease TIME", "lease_ms", "Length of the lease; default: the queue's setting.");
+            CliParameter.time("--lease TIME", "lease_ms", "Lease duration; default: the queue's setting.");
     private static final CliParameter<Boolean> RAW =
             CliParameter.flag("--raw", "", "Print only payloads, unchanged, one per line.");
     private static final CliParameter<Long> MAX = CliParameter.number(

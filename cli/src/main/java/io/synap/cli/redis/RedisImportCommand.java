@@ -51,7 +51,7 @@ public final class RedisImportCommand {
                     "--state FILE", "", "File that lets an interrupted import continue; default: synap-import.json.")
             .withDefault(Path.of("synap-import.json"));
     private static final CliParameter<Path> AUTHORITIES = CliParameter.file(
-            "--source-cacert FILE", "", "Authorities that sign the certificate of Redis; default: Java's.");
+            "--source-cacert FILE", "", "CA certificates that sign the certificate of Redis; default: Java's.");
     private static final CliParameter<Path> CERTIFICATE =
             CliParameter.file("--source-cert FILE", "", "Client certificate for Redis.");
     private static final CliParameter<Path> KEY =

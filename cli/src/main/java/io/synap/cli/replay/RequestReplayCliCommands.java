@@ -34,7 +34,7 @@ public final class RequestReplayCliCommands {
     private RequestReplayCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup replay = new CliCommandGroup("replay", "Look at captured HTTP requests, and send them again.");
+        CliCommandGroup replay = new CliCommandGroup("replay", "Inspect and replay captured HTTP requests.");
         replay.command(
                         "list",
                         "List snapshots, the newest first.",
@@ -52,7 +52,7 @@ public final class RequestReplayCliCommands {
                                 .column("duration_ms"));
         replay.command("show", "Show a snapshot.", ID).calls("replay.get", CliResultPrinter.result());
         replay.command("delete", "Remove a snapshot.", ID).calls("replay.delete", CliResultPrinter.done("OK"));
-        replay.command("send", "Send a snapshot again. The exit code is 1 if the structure differs.", ID, TARGET)
+        replay.command("send", "Replay a snapshot. The exit code is 1 if the structure differs.", ID, TARGET)
                 .with(HEADERS, REMOVED, BODY, IGNORE)
                 .with(
                         CliParameter.pairs("--query NAME=VALUE", "query", "Set a parameter; can be repeated."),

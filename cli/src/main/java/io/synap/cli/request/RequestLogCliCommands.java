@@ -9,7 +9,7 @@ public final class RequestLogCliCommands {
     private RequestLogCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup requests = new CliCommandGroup("requests", "Read the records of HTTP requests.");
+        CliCommandGroup requests = new CliCommandGroup("requests", "Read HTTP request records.");
         requests.command(
                         "list",
                         "List the records, the newest first.",

@@ -53,7 +53,7 @@ public final class ConfigAndSlowlogCliCommands {
                         run, call(run, "CONFIG", "GET", run.get(PATTERN)).elements()));
         config.command("set", "Change a live setting, by its name in Redis.", NAME, VALUE, ADDRESS)
                 .runs(run -> done("OK").print(run, call(run, "CONFIG", "SET", run.get(NAME), run.get(VALUE))));
-        config.command("show", "List the settings in force, and where they come from.", TEXT)
+        config.command("show", "List the effective settings, and where they come from.", TEXT)
                 .runs(run -> {
                     List<Value> rows = run.call("config.show").get("settings").elements().stream()
                             .filter(setting -> setting.get("name").text().contains(run.get(TEXT)))
@@ -61,7 +61,7 @@ public final class ConfigAndSlowlogCliCommands {
                     run.output().rows(List.of("name", "value", "source", "live"), rows);
                     return rows.isEmpty() ? ExitCodes.NEGATIVE : ExitCodes.OK;
                 });
-        config.command("reload", "Read the configuration file again, and list the settings that have changed.")
+        config.command("reload", "Reload the configuration file, and list the settings that have changed.")
                 .runs(run -> {
                     run.output()
                             .rows(
@@ -73,7 +73,7 @@ public final class ConfigAndSlowlogCliCommands {
     }
 
     public static CliCommandGroup slowLog() {
-        CliCommandGroup slowLog = new CliCommandGroup("slowlog", "Show slow commands of the Redis protocol.");
+        CliCommandGroup slowLog = new CliCommandGroup("slowlog", "Show the slow log of the Redis protocol.");
         slowLog.command("get", "List slow commands, newest first.", LIMIT, ADDRESS)
                 .runs(run -> {
                     Value entries = call(run, "SLOWLOG", "GET", Long.toString(run.get(LIMIT)));

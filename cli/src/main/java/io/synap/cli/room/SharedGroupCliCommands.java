@@ -46,7 +46,8 @@ final class SharedGroupCliCommands {
     static CliCommandGroup group() {
         CliCommandGroup group = new CliCommandGroup(
                 "group",
-                "Manage groups whose consumers share the events of a room. For exclusive groups see 'synap group'.");
+                "Manage consumer groups whose consumers share the events of a room. For exclusive groups "
+                        + "see 'synap group'.");
         addGroups(group);
         addDeliveries(group);
         return group.add(deadLetters());
@@ -62,7 +63,9 @@ final class SharedGroupCliCommands {
                         "from",
                         "Where a new group starts: first, last, an offset, a stream ID, or a time; default: first."))
                 .with(CliParameter.time(
-                        "--lease TIME", "lease_ms", "Time in which a consumer must acknowledge an event."))
+                        "--lease TIME",
+                        "lease_ms",
+                        "Lease (visibility timeout) in which a consumer must acknowledge an event."))
                 .with(CliParameter.number(
                         "--max-deliveries N",
                         "max_deliveries",
@@ -70,8 +73,8 @@ final class SharedGroupCliCommands {
                 .with(CliParameter.time(
                         "--backoff-min TIME",
                         "backoff_min_ms",
-                        "Delay before the second delivery. It doubles with each further delivery."))
-                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum delay before a delivery."))
+                        "Backoff before the first redelivery. It doubles with each further delivery."))
+                .with(CliParameter.time("--backoff-max TIME", "backoff_max_ms", "Maximum redelivery backoff."))
                 .with(CliParameter.bool(
                         "--protects-events true|false",
                         "protects_events",
@@ -91,13 +94,12 @@ final class SharedGroupCliCommands {
                         "receive",
                         "Receive events under a lease; then use ack, nack or reject. Exit code 1 if there is no event.")
                 .with(RoomCliCommands.ROOM, GROUP)
-                .with(CliParameter.text("--consumer NAME", "consumer", "Name of the consumer; default: cli.")
+                .with(CliParameter.text("--consumer NAME", "consumer", "Consumer name; default: cli.")
                         .withDefault("cli"))
                 .with(CliParameter.number("-n, --max N", "limit", "Maximum number to receive; default: 1.")
                         .withDefault(1L))
                 .with(CliInvocation.WAIT)
-                .with(CliParameter.time(
-                        "--lease TIME", "lease_ms", "Length of the lease; default: the group's setting."))
+                .with(CliParameter.time("--lease TIME", "lease_ms", "Lease duration; default: the group's setting."))
                 .with(CliParameter.flag("--no-ack", "no_ack", "Acknowledge on delivery."))
                 .calls("stream.receive", SharedGroupCliCommands::printReceived);
         group.command("ack", "Acknowledge events.", RoomCliCommands.ROOM, GROUP, RECEIPTS)
@@ -111,8 +113,7 @@ final class SharedGroupCliCommands {
                 .with(RoomCliCommands.ROOM, GROUP, RECEIPTS, ERROR)
                 .calls("stream.reject", batch("rejected"));
         group.command("extend", "Extend leases.", RoomCliCommands.ROOM, GROUP, RECEIPTS)
-                .with(CliParameter.time(
-                                "--lease TIME", "lease_ms", "New length of the lease, starting now, such as 30s.")
+                .with(CliParameter.time("--lease TIME", "lease_ms", "New lease duration, starting now, such as 30s.")
                         .required())
                 .calls("stream.extend", batch("extended"));
         group.command("pending", "List events that were delivered and not acknowledged.", RoomCliCommands.ROOM, GROUP)

@@ -17,21 +17,20 @@ public final class ClusterCliCommands {
     private static final CliParameter<String> NODE =
             CliParameter.text("NODE", "node", "The member's name, such as n1.");
     private static final CliParameter<String> TO =
-            CliParameter.text("--to NAME", "to", "The voter that takes over. Default: the most up-to-date one.");
+            CliParameter.text("--to NAME", "to", "The voter that becomes leader. Default: the most up-to-date one.");
 
     private ClusterCliCommands() {}
 
     public static CliCommandGroup group() {
-        CliCommandGroup cluster =
-                new CliCommandGroup("cluster", "Show and change the cluster that the server belongs to.");
+        CliCommandGroup cluster = new CliCommandGroup("cluster", "Manage the Raft cluster and its shards.");
         cluster.command(
                         "status",
-                        "Show the leader, and what each member does. Exit code 1 if there is no leader, or if a member"
-                                + " does not answer.")
+                        "Show the leader, and each member's role and lag. Exit code 1 if there is no leader, or "
+                                + "if a member is unreachable.")
                 .runs(ClusterCliCommands::status);
         cluster.command(
                         "drain",
-                        "Let another member lead, for example before the server of the leader is stopped for long.",
+                        "Transfer leadership, for example before maintenance of the leader.",
                         CliParameter.text(
                                 "[NODE]", "node", "The member's name, such as n1. Default with --to: the leader."),
                         TO)

@@ -72,12 +72,12 @@ public final class PerformanceCliCommands {
     }
 
     private static CliCommandGroup baselines() {
-        CliCommandGroup baselines = new CliCommandGroup("baselines", "Manage the usual durations of operations.");
+        CliCommandGroup baselines = new CliCommandGroup("baselines", "Manage latency baselines.");
         baselines.command("list", "List the baselines in force.").calls("performance.list_baselines", BASELINES);
         baselines
                 .command(
                         "set",
-                        "Set the usual mean duration of an operation.",
+                        "Set the baseline of an operation's mean latency.",
                         CliParameter.text("OPERATION", "operation", "Such as kv.get or custom.checkout_seconds."),
                         CliParameter.json("MILLISECONDS", "mean_ms", ""))
                 .calls("performance.set_baseline", CliResultPrinter.done("OK"));
@@ -96,7 +96,7 @@ public final class PerformanceCliCommands {
     }
 
     private static CliCommandGroup metrics() {
-        CliCommandGroup metrics = new CliCommandGroup("metrics", "Record counters, gauges and histograms of your own.");
+        CliCommandGroup metrics = new CliCommandGroup("metrics", "Record custom counters, gauges and histograms.");
         metrics.command("list", "List the series of the custom metrics.").runs(run -> {
             List<Value> rows = run.call("performance.list_metrics").get("metrics").elements().stream()
                     .flatMap(metric -> metric.get("series").elements().stream()

@@ -21,7 +21,7 @@ public final class ReplicaCliCommands {
     private static final CliParameter<Boolean> REPLACE = CliParameter.flag(
             "--replace",
             "replace",
-            "Give up data of this server that has nothing in common with the primary's; it is kept in a folder.");
+            "Replace local data whose history is unrelated to the primary's; it is kept in a folder.");
 
     private ReplicaCliCommands() {}
 
@@ -29,8 +29,8 @@ public final class ReplicaCliCommands {
         CliCommandGroup replica = new CliCommandGroup("replica", "Show replication, and change the role of a server.");
         replica.command(
                         "list",
-                        "Show the role of the server, its primary and its replicas. Exit code 1 if one of them is not"
-                                + " connected, or receives a copy.")
+                        "Show the role of the server, its primary and its replicas. Exit code 1 if one of them is"
+                                + " not connected, or is in a full synchronization.")
                 .runs(ReplicaCliCommands::list);
         replica.command("follow", "Make the server a replica of another one.", ADDRESS, REPLACE)
                 .calls(
@@ -38,7 +38,7 @@ public final class ReplicaCliCommands {
                         done(result -> result.get("changed").flag()
                                 ? "the server restarts as a replica; './synap replica list' shows its progress"
                                 : "it follows this primary already"));
-        replica.command("promote", "Make a replica a primary. Stop the former primary first.")
+        replica.command("promote", "Promote a replica to primary. Stop the former primary first.")
                 .calls(
                         "replication.promote",
                         done(result ->

@@ -32,7 +32,7 @@ final class ShardingCliCommands {
     private static final CliParameter<Long> SHARD =
             CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
     private static final CliParameter<List<Long>> WITHOUT =
-            CliParameter.numbers("--without GROUP", "", "Move all shards away from this group.");
+            CliParameter.numbers("--without GROUP", "", "Migrate all shards away from this group.");
 
     private static final CliParameter<List<Long>> LOST =
             CliParameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
@@ -42,23 +42,26 @@ final class ShardingCliCommands {
     static void addTo(CliCommandGroup cluster) {
         cluster.command(
                         "groups",
-                        "Show the groups of nodes, and how many shards they have. Exit code 1 if one has no leader.")
+                        "Show the shard groups, and how many shards they have. Exit code 1 if one has no leader.")
                 .runs(ShardingCliCommands::list);
-        cluster.command("add-group", "Make a cluster without data a further group of this one.", NODES)
+        cluster.command("add-group", "Add an empty cluster to this one as a shard group.", NODES)
                 .calls(
                         "cluster.add_group",
                         done(result -> "the servers are group "
                                 + result.get("group").integer() + "; './synap cluster rebalance' moves shards to it"));
-        cluster.command("remove-group", "Remove a group that has no shards. Its servers can be stopped then.", GROUP)
+        cluster.command(
+                        "remove-group",
+                        "Remove a shard group that has no shards. Its servers can be stopped then.",
+                        GROUP)
                 .calls("cluster.remove_group", done(result -> "the group does not belong to the cluster any more"));
-        cluster.command("move", "Move a shard to another group, while clients use it.", SHARD, GROUP)
+        cluster.command("move", "Migrate a shard to another shard group, online.", SHARD, GROUP)
                 .runs(ShardingCliCommands::move);
         cluster.command(
                         "rebalance",
-                        "Move shards until all groups have about as many. Exit code 1 if that is not possible.",
+                        "Rebalance the shards over all shard groups. Exit code 1 if that is not possible.",
                         WITHOUT)
                 .runs(ShardingCliCommands::rebalance);
-        cluster.command("take-over", "Let a group serve the shards that are lost. They are empty then.", GROUP, LOST)
+        cluster.command("take-over", "Assign lost shards to a shard group. They are empty then.", GROUP, LOST)
                 .with(ConfirmationPrompt.YES)
                 .runs(ShardingCliCommands::takeOver);
     }

@@ -19,13 +19,14 @@ public final class CorrelationTraceCliCommand {
     public static CliCommand command() {
         return new CliCommand(
                         "trace",
-                        "Show the events, messages, jobs, requests and logs of a chain. Exit code 1 if there are none.")
+                        "Show the events, messages, jobs, requests and logs with one correlation ID. Exit code 1 "
+                                + "if there are none.")
                 .with(
                         CliParameter.text(
                                 "ID", "correlation_id", "A correlation id, a trace id or the id of a request."),
                         CliParameter.text("--project ID", "project", "Only the requests and logs of this project."),
-                        CliParameter.number("--limit COUNT", "limit", "Most nodes of each kind."),
-                        CliParameter.time("--search-time TIME", "timeout_ms", "Time for the search in each source."))
+                        CliParameter.number("--limit COUNT", "limit", "Maximum number of nodes of each kind."),
+                        CliParameter.time("--search-time TIME", "timeout_ms", "Search timeout for each source."))
                 .calls("trace.get", CorrelationTraceCliCommand::print);
     }
 

@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
 /** Makes a cluster from the folder of a stopped member, after the majority was lost. */
 @Command(
         name = "recover",
-        description = "After a lost majority, make a cluster from the folder of a stopped member. Shows only the plan"
-                + " without --yes.",
+        description = "After quorum loss, bootstrap a cluster from the folder of a stopped member. Shows only "
+                + "the plan without --yes.",
         mixinStandardHelpOptions = true)
 final class ClusterRecoverCommand implements Callable<Integer> {
     static final String APPLIED_ONLY =
