@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.protocol.text.FilePaths;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -30,6 +31,17 @@ final class LocalClusterSupervisor {
      */
     record MemberSpec(String name, String http, String resp, Path log, List<String> options) {}
 
+    /** What a command adds to the life cycle of the members. */
+    interface Listener {
+        default void beforeStart(ProcessBuilder member) {}
+
+        /** Called once, on a thread of its own, when all members have joined. An exception stops the cluster. */
+        void onReady(LocalClusterSupervisor cluster) throws IOException, InterruptedException;
+
+        /** Called by the shutdown hook, when no member runs any more. */
+        default void afterStop() throws IOException {}
+    }
+
     /** A member is not restarted after this number of short runs in a row. */
     private static final int SHORT_RUNS_MAX = 5;
 
@@ -40,6 +52,8 @@ final class LocalClusterSupervisor {
 
     private final List<MemberSpec> members;
     private final Duration restartDelay;
+    private final Listener listener;
+    private final CountDownLatch ready = new CountDownLatch(1);
     private final CountDownLatch stopping = new CountDownLatch(1);
     private volatile int exitCode = ServerExitCodes.OK;
 
@@ -48,7 +62,8 @@ final class LocalClusterSupervisor {
     private final Set<String> joined = new HashSet<>();
     private String leader = "";
 
-    LocalClusterSupervisor(List<MemberSpec> members, Duration restartDelay) {
+    LocalClusterSupervisor(List<MemberSpec> members, Duration restartDelay, Listener listener) {
+        this.listener = listener;
         this.members = members;
         this.restartDelay = restartDelay;
     }
@@ -61,7 +76,7 @@ final class LocalClusterSupervisor {
     void run() throws IOException, InterruptedException {
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(this::stop));
-        System.out.println("starting " + members.size() + " members");
+        System.out.println(members.size() == 1 ? "starting a server" : "starting " + members.size() + " members");
         CompletionService<Boolean> supervisors = new ExecutorCompletionService<>(
                 task -> Thread.ofPlatform().name("synap-supervisor").daemon().start(task));
         for (MemberSpec member : members) {
@@ -70,12 +85,30 @@ final class LocalClusterSupervisor {
                 return true;
             });
         }
+        var _ = supervisors.submit(() -> {
+            ready.await();
+            listener.onReady(this);
+            stopping.await();
+            return true;
+        });
         try {
             var _ = supervisors.take().get();
         } catch (ExecutionException failed) {
+            if (isStopping()) {
+                // The listener has lost the members that the signal stops.
+                return;
+            }
             exitCode = ServerExitCodes.FAILED;
             throw failed.getCause() instanceof IOException reason ? reason : new IOException(failed);
         }
+    }
+
+    boolean isStopping() {
+        return stopping.getCount() == 0;
+    }
+
+    List<MemberSpec> members() {
+        return members;
     }
 
     private void supervise(MemberSpec member) throws IOException, InterruptedException {
@@ -113,9 +146,10 @@ final class LocalClusterSupervisor {
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), LocalMemberMain.class.getName()));
         command.addAll(member.options());
-        Process process = new ProcessBuilder(command)
-                .redirectError(Redirect.appendTo(member.log().toFile()))
-                .start();
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .redirectError(Redirect.appendTo(member.log().toFile()));
+        listener.beforeStart(builder);
+        Process process = builder.start();
         if (processes.put(member.name(), process) != null) {
             System.out.println(member.name() + " restarts, pid " + process.pid());
         }
@@ -127,7 +161,7 @@ final class LocalClusterSupervisor {
     }
 
     private synchronized void onOutput(String name, String role) {
-        if (stopping.getCount() == 0 || !(role.equals("leader") || role.equals("follower"))) {
+        if (isStopping() || !(role.equals("leader") || role.equals("follower"))) {
             return;
         }
         boolean wasReady = isReady();
@@ -136,20 +170,32 @@ final class LocalClusterSupervisor {
         if (wasReady) {
             System.out.println(name + " is " + role + ", pid " + pid(name));
         } else if (isReady()) {
-            printReady();
+            ready.countDown();
         }
     }
 
-    private void printReady() {
+    synchronized void printMembers() {
         for (MemberSpec each : members) {
             System.out.printf(
                     "%s http=%s resp=%s pid=%d log=%s%n",
                     each.name(), each.http(), each.resp(), pid(each.name()), each.log());
         }
+    }
+
+    /** A member that survives the loss of the leader, or the only member. */
+    synchronized MemberSpec follower() {
+        return members.getFirst().name().equals(leader) ? members.getLast() : members.getFirst();
+    }
+
+    synchronized String failoverHint() {
+        return "To watch a failover, open http://%s/#/cluster and run: kill -9 %d"
+                .formatted(follower().http(), pid(leader));
+    }
+
+    synchronized void printReady() {
+        printMembers();
+        System.out.println(failoverHint());
         MemberSpec first = members.getFirst();
-        MemberSpec follower = first.name().equals(leader) ? members.getLast() : first;
-        System.out.printf(
-                "To watch a failover, open http://%s/#/cluster and run: kill -9 %d%n", follower.http(), pid(leader));
         System.out.printf(
                 "ready http=%s resp=%s leader=%s (Ctrl-C stops the cluster)%n", first.http(), first.resp(), leader);
     }
@@ -168,9 +214,14 @@ final class LocalClusterSupervisor {
                 if (!each.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                     System.err.println("synap: the member with pid " + each.pid() + " does not stop, and is killed");
                     each.toHandle().destroyForcibly();
+                    var _ = each.waitFor(STOP_NANOS_MAX, TimeUnit.NANOSECONDS);
                     exitCode = ServerExitCodes.FAULT;
                 }
             }
+            listener.afterStop();
+        } catch (IOException failed) {
+            System.err.println("synap: " + FilePaths.explain(failed));
+            exitCode = ServerExitCodes.FAILED;
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();
         }

@@ -14,11 +14,13 @@ import picocli.CommandLine.IVersionProvider;
 /** The program {@code synap}: its commands and its error messages. */
 @Command(
         name = "synap",
-        description = "Key-value, queues, event streams and pub/sub in one durable server.",
+        description =
+                "A distributed in-memory data server: keys, queues, event streams, pub/sub and log " + "analysis.",
         mixinStandardHelpOptions = true,
         versionProvider = RootCliCommand.Versions.class,
         subcommands = {
             RunServerCommand.class,
+            DemoCommand.class,
             DoctorCommand.class,
             BackupCommand.class,
             RestoreCommand.class,

@@ -2,6 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code synap cluster local}, as a process with its three child processes. */
+/** {@code synap cluster local} and {@code synap demo}, as processes with their child processes. */
 @Tag("ci")
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LocalClusterTest {
@@ -33,12 +34,17 @@ class LocalClusterTest {
     }
 
     private Process start(int httpPort) throws IOException {
+        return start(httpPort, "cluster", "local", "--restart-after=0s", "--data=" + folder);
+    }
+
+    private Process start(int httpPort, String... words) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(ClassDataArchive.OF_THIS_RUN.options());
         command.addAll(List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.addAll(List.of("io.synap.server.SynapMain", "cluster", "local", "--restart-after=0s"));
-        command.addAll(List.of("--data=" + folder, "--http-port=" + httpPort, "--resp-port=0"));
+        command.addAll(List.of("-Djava.io.tmpdir=" + folder, "io.synap.server.SynapMain"));
+        command.addAll(List.of(words));
+        command.addAll(List.of("--http-port=" + httpPort, "--resp-port=0"));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         started.add(process.toHandle());
         return process;
@@ -91,6 +97,33 @@ class LocalClusterTest {
         await(second, "misspelt");
         assertThat(second.waitFor()).isEqualTo(1);
         assertThat(members).noneMatch(LocalClusterTest::runs);
+    }
+
+    @Test
+    void demoProcessesRedrivenDeadLettersAndLeavesNothingBehind() throws Exception {
+        Files.createFile(
+                Files.createDirectory(folder.resolve("synap-demo-killed")).resolve("demo.lock"));
+        Process demo = start(0, "demo");
+        Path log = Path.of(await(demo, "log=(.*)"));
+        String console = await(demo, "^(Console: .*|.* has failed.*)");
+        assertThat(console).startsWith("Console: http://127.0.0.1:");
+        int port = Integer.parseInt(console.substring(console.lastIndexOf(':') + 1));
+
+        Process refused = start(port, "demo");
+        await(refused, "cannot listen on port " + port + ".*--http-port");
+        assertThat(refused.waitFor()).isEqualTo(1);
+        assertThat(folder.toFile().listFiles()).containsExactly(log.toFile().getParentFile());
+
+        try (SynapClient client = SynapClient.connect("127.0.0.1:" + port)) {
+            client.queues().blocking().deadLetters().redrive("emails", List.of(1L));
+        }
+        await(demo, "processed the redriven email");
+
+        List<ProcessHandle> servers = demo.children().toList();
+        demo.toHandle().destroy();
+        assertThat(demo.waitFor()).isZero();
+        assertThat(servers).hasSize(1).noneMatch(LocalClusterTest::runs);
+        assertThat(folder).isEmptyDirectory();
     }
 
     @Test

@@ -1,0 +1,80 @@
+package io.synap.server.cli.demo;
+
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Confined to one thread. Calls the HTTP API, and retries on the next member during a failover. A retried write can apply twice. */
+final class DemoHttpClient {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+    private static final long BACKOFF_MILLIS = 100;
+
+    private final HttpClient http = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .proxy(HttpClient.Builder.NO_PROXY)
+            .build();
+    private final List<String> members;
+    private final Consumer<String> report;
+    private int current;
+
+    DemoHttpClient(List<String> members, Consumer<String> report) {
+        this.members = members;
+        this.report = report;
+    }
+
+    JsonObject post(String path, Object body) throws IOException, InterruptedException {
+        return send("POST", path, body);
+    }
+
+    /** The path is below {@code /api/v1}; the body is sent as its string. */
+    JsonObject send(String method, String path, Object body) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        for (boolean isRetry = false; ; isRetry = true) {
+            HttpResponse<String> response;
+            try {
+                response = attempt(method, path, body.toString());
+            } catch (IOException unavailable) {
+                if (System.nanoTime() - began > RETRY_NANOS_MAX) {
+                    throw new IOException("no server answers " + method + " " + path + ": " + unavailable, unavailable);
+                }
+                current = (current + 1) % members.size();
+                Thread.sleep(BACKOFF_MILLIS);
+                continue;
+            }
+            if (isRetry) {
+                report.accept(String.format(
+                        Locale.ROOT, "traffic resumed after %.1f s of retries", (System.nanoTime() - began) / 1e9));
+            }
+            boolean wasApplied = isRetry && response.statusCode() == 409;
+            if (response.statusCode() >= 400 && !wasApplied) {
+                throw new IOException(method + " " + path + " was refused: " + response.body());
+            }
+            return response.body().startsWith("{") ? new JsonObject(response.body()) : new JsonObject();
+        }
+    }
+
+    private HttpResponse<String> attempt(String method, String path, String body)
+            throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + members.get(current) + "/api/v1" + path))
+                .timeout(REQUEST_TIMEOUT)
+                .header(
+                        "Content-Type",
+                        body.startsWith("{") || body.startsWith("[") ? "application/json" : "text/plain")
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .build();
+        HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+        if (response.statusCode() >= 500 || response.statusCode() == 429) {
+            throw new IOException(response.body());
+        }
+        return response;
+    }
+}

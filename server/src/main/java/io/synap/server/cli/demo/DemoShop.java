@@ -1,0 +1,237 @@
+package io.synap.server.cli.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.resp.CliRespConnection;
+import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
+import io.synap.client.live.Live;
+import io.synap.client.tls.TlsFiles;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * Confined to one thread. Loads an hour of history with an incident, then places one order a second. Keys come from a fixed set, and
+ * everything else has a retention limit, so the data is bounded.
+ */
+public final class DemoShop {
+    private static final int HISTORY_SECONDS = 3600;
+    private static final int BATCH_SECONDS = 600;
+    private static final int INCIDENT_START_SECOND = 2880;
+    private static final int INCIDENT_SECONDS = 240;
+    private static final long FIRST_ORDER = 12_001;
+    private static final String PROJECT = "/projects/shop";
+    private static final String JOB_QUEUE = "/queues/%7Blogs%7D:jobs:sales-report";
+
+    private interface Task {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private final List<String> httpAddresses;
+    private final List<String> respAddresses;
+    private final Consumer<String> report;
+    private final DemoHttpClient api;
+    private final DemoMailer mailer;
+    private final InstantSource clock = InstantSource.system();
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final Set<String> failingTasks = new HashSet<>();
+    private long orders;
+
+    /** Takes {@code HOST:PORT} of each member, and the receiver of messages for the user. */
+    public DemoShop(List<String> httpAddresses, List<String> respAddresses, Consumer<String> report) {
+        this.httpAddresses = httpAddresses;
+        this.respAddresses = respAddresses;
+        this.report = report;
+        api = new DemoHttpClient(httpAddresses, report);
+        mailer = new DemoMailer(api, report);
+    }
+
+    /**
+     * Runs until the thread is interrupted.
+     *
+     * @throws IOException if the initial data cannot be loaded; later failures are only reported
+     */
+    public void run(Runnable onLoaded) throws IOException, InterruptedException {
+        try (SynapClient client = SynapClient.connect(httpAddresses.toArray(String[]::new));
+                var _ = Live.forEach(client.pubsub().subscribe("shop.stock"), _ -> {})) {
+            setUp();
+            loadHistory();
+            tick();
+            api.post(PROJECT + "/analyses", JsonObject.of("name", "Payment incident", "wait", true));
+            onLoaded.run();
+            while (true) {
+                Thread.sleep(1000 - clock.millis() % 1000);
+                tick();
+            }
+        }
+    }
+
+    private void setUp() throws IOException, InterruptedException {
+        // The first account must be an administrator with a password, although nobody logs in.
+        api.post(
+                "/auth/users",
+                JsonObject.of(
+                        "username", "admin", "password", UUID.randomUUID().toString(), "roles", List.of("admin")));
+        try (InputStream file = Objects.requireNonNull(DemoShop.class.getResourceAsStream("setup.txt"))) {
+            for (String line : new String(file.readAllBytes(), UTF_8)
+                    .replaceAll("\\R +", "")
+                    .lines()
+                    .toList()) {
+                if (!line.isEmpty() && !line.startsWith("#")) {
+                    String[] request = line.split(" ", 3);
+                    api.send(request[0], request[1], request[2]);
+                }
+            }
+        }
+        for (int id = 0; id < DemoOrder.PRODUCTS.size(); id++) {
+            JsonObject product =
+                    JsonObject.of("name", DemoOrder.PRODUCTS.get(id), "price", DemoOrder.price(id), "currency", "EUR");
+            api.send("PUT", "/kv/product:" + id, JsonObject.of("value", product));
+        }
+    }
+
+    private void loadHistory() throws IOException, InterruptedException {
+        long startMillis = clock.millis() - HISTORY_SECONDS * 1000L;
+        StringBuilder databaseLog = new StringBuilder();
+        while (orders < HISTORY_SECONDS) {
+            JsonArray logs = new JsonArray();
+            JsonArray requests = new JsonArray();
+            for (int i = 0; i < BATCH_SECONDS; i++) {
+                DemoOrder order = nextOrder(startMillis + orders * 1000 + random.nextInt(1000));
+                logs.addAll(order.logs());
+                requests.addAll(order.requests());
+                databaseLog.append(order.databaseLog());
+                if (order.number() % (5 * DemoMailer.FAILURE_INTERVAL) == 0) {
+                    mailer.publish(order);
+                }
+            }
+            api.post(PROJECT + "/logs?source=storefront", logs);
+            // API monitoring does not aggregate requests that are half an hour late.
+            if (orders > HISTORY_SECONDS - 2 * BATCH_SECONDS) {
+                api.post(PROJECT + "/requests", requests);
+            }
+        }
+        api.post(PROJECT + "/files?name=payment-db.log&wait=true", databaseLog);
+    }
+
+    /** The incident returns every hour. */
+    private DemoOrder nextOrder(long timeMillis) {
+        boolean incident = Math.floorMod(orders - INCIDENT_START_SECOND, HISTORY_SECONDS) < INCIDENT_SECONDS;
+        return DemoOrder.random(random, FIRST_ORDER + orders++, timeMillis, incident);
+    }
+
+    private void tick() throws InterruptedException {
+        if (orders % 30 == 0) {
+            for (String address : respAddresses) {
+                runTask("the Redis client of " + address, () -> sendSlowCommands(address));
+            }
+        }
+        DemoOrder order = nextOrder(clock.millis());
+        runTask("the cart", () -> updateKeys(order));
+        runTask("the checkout", () -> publishEvents(order));
+        runTask("the email producer", () -> mailer.publish(order));
+        runTask("the mailer", mailer::consume);
+        runTask("shipping", this::consumeEvents);
+        runTask("the sales report", this::runJobs);
+        runTask("monitoring", () -> sendTelemetry(order));
+    }
+
+    /** The user can delete what a task needs. The other tasks continue then, and the failure is reported once. */
+    private void runTask(String name, Task task) throws InterruptedException {
+        try {
+            task.run();
+            if (failingTasks.remove(name)) {
+                report.accept(name + " has recovered");
+            }
+        } catch (IOException | SynapClientException failure) {
+            if (failingTasks.add(name)) {
+                report.accept(name + " has failed: " + failure.getMessage());
+            }
+        }
+    }
+
+    private void updateKeys(DemoOrder order) throws IOException, InterruptedException {
+        for (int views = random.nextInt(2, 12); views > 0; views--) {
+            api.send("GET", "/kv/product:" + random.nextInt(DemoOrder.PRODUCTS.size()), "");
+        }
+        api.send("PUT", "/kv/cart:" + order.customer(), JsonObject.of("value", order.json(), "ttl", 300));
+        api.post(
+                "/sorted-sets/bestsellers/members/" + DemoOrder.PRODUCTS.get(order.product()) + "/incr",
+                JsonObject.of("increment", 1));
+    }
+
+    private void publishEvents(DemoOrder order) throws IOException, InterruptedException {
+        String cause = order.requestId();
+        for (String type : order.isPaid() ? List.of("placed", "paid", "packed") : List.of("placed", "cancelled")) {
+            JsonObject event = JsonObject.of(
+                            "event", "order." + type, "key", "customer-" + order.customer(), "data", order.json())
+                    .put("correlation_id", order.correlationId())
+                    .put("causation_id", cause);
+            cause = api.post("/streams/orders/events", event).getString("id");
+        }
+        JsonObject product = JsonObject.of("product", DemoOrder.PRODUCTS.get(order.product()));
+        api.post(
+                "/topics/page-views/events",
+                JsonObject.of("event", "viewed", "key", "customer-" + order.customer(), "data", product));
+        api.post("/channels/shop.stock/messages", JsonObject.of("payload", product.put("left", random.nextInt(5, 90))));
+    }
+
+    private void consumeEvents() throws IOException, InterruptedException {
+        String group = "/streams/orders/groups/shipping";
+        List<String> receipts =
+                receipts(api.post(group + "/receive", JsonObject.of("consumer", "warehouse", "limit", 20))
+                        .getJsonArray("data"));
+        if (!receipts.isEmpty()) {
+            api.post(group + "/ack", JsonObject.of("receipts", receipts));
+        }
+    }
+
+    private void runJobs() throws IOException, InterruptedException {
+        for (String receipt : receipts(api.post(JOB_QUEUE + "/receive", "{}").getJsonArray("messages"))) {
+            api.post(
+                    "/jobs/sales-report/progress",
+                    JsonObject.of("receipt", receipt, "result", JsonObject.of("orders", orders)));
+            api.post(JOB_QUEUE + "/messages/" + receipt + "/ack", "{}");
+        }
+    }
+
+    private static List<String> receipts(JsonArray deliveries) {
+        return deliveries.stream()
+                .map(each -> ((JsonObject) each).getString("receipt"))
+                .toList();
+    }
+
+    private void sendTelemetry(DemoOrder order) throws IOException, InterruptedException {
+        api.post(PROJECT + "/logs?source=storefront", order.logs());
+        api.post(
+                PROJECT + "/logs?source=payment-db",
+                JsonArray.of(order.databaseLog().strip()));
+        api.post(PROJECT + "/requests", order.requests());
+        api.post(
+                "/performance/metrics/payment_seconds",
+                JsonObject.of("type", "histogram", "values", JsonArray.of(order.paymentMillis() / 1000.0)));
+    }
+
+    /** Each member has its own slow log. */
+    private static void sendSlowCommands(String address) {
+        try (var redis = new CliRespConnection(
+                ServerAddress.parse(address), TlsFiles.NONE, Duration.ofSeconds(10), UTF_8, "the shop will retry")) {
+            redis.call("CLIENT", "SETNAME", "back-office");
+            redis.call("INFO", "everything");
+            redis.call("KEYS", "cart:*");
+            redis.call("ZREVRANGE", "bestsellers", 0, -1, "WITHSCORES");
+        }
+    }
+}
