@@ -23,7 +23,7 @@ export default defineConfig(({ mode }) => ({
   worker: { format: 'es', rolldownOptions: { output: names } },
   test: {
     globalSetup: 'test/setup.ts',
-    include: [mode === 'bench' ? 'test/*.bench.ts' : 'test/*.test.ts'],
+    include: [`test/*.${mode}.ts`],
     // It needs the packaged archive, so `packaging/test outage` runs it.
     exclude: process.env.OUTAGE_FOLDER ? [] : ['test/outage.test.ts'],
     // The files share one browser and one server.

@@ -33,7 +33,7 @@ test('a server without metrics is not taken for lost', async ({ page }) => {
 
 test('a setting is changed, and a reload says what it has done', async ({ page }) => {
   await page.goto(`${server.url}/#/config`);
-  await shows(row(page, 'memory.policy'), /allkeys-lru.*synap\.yml:2:11.*Which keys are evicted/);
+  await shows(row(page, 'memory.policy'), /allkeys-lru.*synap\.yml:2:11.*Eviction policy/);
   await page.getByLabel('Filter').fill('memory');
   await act(page, 'Change: memory.max', 'Change', { Value: MARKUP });
   await shows(refusal(page), `'${MARKUP}' is not allowed`);
@@ -41,7 +41,7 @@ test('a setting is changed, and a reload says what it has done', async ({ page }
   await page.getByLabel('Value').press('Enter');
   await shows(row(page, 'CONFIG SET'), /memory\.max ?64mb/);
   expect(await valueOf('memory.max')).toBe('64mb');
-  await checkView(page, 'config');
+  await checkView(page);
 
   await writeFile(file, 'memory:\n  polcy: allkeys-lfu\n');
   await act(page, 'Reload the file', 'Reload');
@@ -64,7 +64,7 @@ test('a slow command leads to its client, which is disconnected', async ({ page 
     'CLIENT SETNAME reports\r\nKEYS session:*\r\nMGET price:17 price:18\r\nSET report:daily "412 orders"\r\n',
   );
   await shows(row(page, 'report:daily'), /SET report:daily "412 orders" ?reports 127/);
-  await checkView(page, 'slowlog');
+  await checkView(page);
 
   await row(page, 'KEYS').getByRole('link').click();
   await page.getByRole('link', { name: /^reports/ }).click();
@@ -80,7 +80,7 @@ test('a single server says how it gets a replica, and why it cannot follow', asy
   await page.goto(`${server.url}/#/cluster`);
   await shows(page.getByRole('main'), /Role primary.*has no replicas/);
   const address = new URL(server.url).host;
-  await act(page, 'Follow a primary', 'Follow', { 'Address of the primary': address });
+  await act(page, 'Follow a primary', 'Follow', { 'Primary address': address });
   await shows(refusal(page), address);
   expect(await api.http('GET', '/api/v1/replication')).toMatchObject({ role: 'primary' });
 });
@@ -110,7 +110,7 @@ test('the first administrator creates a role, a user and a key, and takes them a
   await page.getByLabel('shopper').check();
   await button(page, 'Save').click();
   await shows(row(page, 'shop'), /enabled ?shopper ?queue:orders=write/);
-  await checkView(page, 'users');
+  await checkView(page);
 
   await tab('API keys');
   await act(page, 'Create a key', 'Create', { Name: MARKUP, Owner: 'shop', 'Expires after days': '30' });

@@ -40,7 +40,7 @@ test('the overview follows the traffic, and leads to an endpoint and its request
   await shows(main, /Requests ?2,000.*Error rate ?2.5 %/);
   await shows(page.getByRole('table', { name: 'Endpoints' }), /GET \/articles\/:id ?gate · till ?1,000/);
   await shows(page.getByRole('table', { name: 'Countries' }), /Germany ?1,200 ?60 %/);
-  await checkView(page, 'api');
+  await checkView(page);
 
   await page.getByRole('link', { name: 'POST /payments' }).click();
   await shows(main, /Requests ?500.*Error rate ?10 %/);
@@ -201,7 +201,7 @@ test('a trace has a request with what it has caused, and each step opens its own
   await shows(tree, /POST \/orders.*POST \/payments ?502.*card is refused.*order\.placed.*job invoice.*message/);
   const levels = await tree.getByRole('img', { name: 'level' }).evaluateAll((all) => all.map((each) => each.ariaLabel));
   expect(levels).toEqual([0, 1, 2, 1, 1, 2].map((depth) => `level ${depth}`));
-  await checkView(page, 'trace');
+  await checkView(page);
   const views = {
     'POST /payments': 'bank',
     'the card is refused': 'the card is refused',

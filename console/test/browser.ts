@@ -1,7 +1,6 @@
 import type Axe from 'axe-core';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import { chromium, type Locator, type Page } from 'playwright-core';
 import { Synap } from 'synap-client';
 import { test as base, expect, inject } from 'vitest';
@@ -59,15 +58,8 @@ export async function shows(place: Locator, text: string | RegExp): Promise<void
   await expect.poll(async () => (await place.allTextContents()).join('\n').replace(/\s+/g, ' ')).toMatch(text);
 }
 
-/**
- * Checks the view with axe: light and wide, then dark and at 360 pixels, where it must fit.
- *
- * @param screenshot the name under which it is saved for the manual, if SCREENSHOTS is set
- */
-export async function checkView(page: Page, screenshot?: string): Promise<void> {
-  if (screenshot && process.env.SCREENSHOTS) {
-    await page.screenshot({ path: fileURLToPath(new URL(`../../docs/get-started/console/${screenshot}.png`, import.meta.url)) });
-  }
+/** Checks the view with axe: light and wide, then dark and at 360 pixels, where it must fit. */
+export async function checkView(page: Page): Promise<void> {
   expect(await violations(page)).toEqual([]);
   await look(page, 'dark', NARROW);
   await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(NARROW.width);

@@ -23,7 +23,7 @@ function startCluster(ports: number[]): Promise<Server>[] {
   });
 }
 
-test('the leader is drained, and an operator signs in without a majority', async ({ page }) => {
+test('the leader is drained, and an operator signs in without a quorum', async ({ page }) => {
   const starting = startCluster(await freePorts(NAMES.length));
   onTestFinished(async () => void (await Promise.allSettled(starting.map(async (server) => (await server).stop()))));
   const servers = await Promise.all(starting);
@@ -46,7 +46,7 @@ test('the leader is drained, and an operator signs in without a majority', async
   await expect.poll(() => leaderOf(api)).toMatch(new RegExp(`(?!${drained})n\\d`));
   await page.reload();
   await shows(main, new RegExp(`Leader (?!${drained})n\\d.* 3 of 3 .*64: 0–63`));
-  await checkView(page, 'cluster');
+  await checkView(page);
 
   await page.goto('about:blank');
   const account = { username: 'root', password: 'correct horse' };
@@ -61,5 +61,5 @@ test('the leader is drained, and an operator signs in without a majority', async
   await page.getByLabel('User').fill(account.username);
   await page.getByLabel('Password').fill(account.password);
   await button(page, 'Sign in').click();
-  await shows(main, new RegExp(`no majority.*Start ${NAMES.filter((name) => name !== drained).join(' or ')}.*1 of 3`));
+  await shows(main, new RegExp(`no quorum.*Start ${NAMES.filter((name) => name !== drained).join(' or ')}.*1 of 3`));
 }, 300_000);

@@ -18,7 +18,7 @@ test('keys are found by prefix, and read page by page', async ({ page }) => {
   await page.getByRole('link', { name: 'shop:session:', exact: true }).click();
   await page.getByRole('link', { name: 'shop:session:bob' }).click();
   await shows(page.getByRole('group', { name: 'Value' }), '"user": "bob"');
-  await checkView(page, 'keys');
+  await checkView(page);
 });
 
 test('an edit keeps line ends and the time to live, and reports a concurrent change', async ({ page }) => {
@@ -37,7 +37,7 @@ test('an edit keeps line ends and the time to live, and reports a concurrent cha
   await button(dialog, 'Save anyway').click();
   await expect.poll(() => api.kv.get(MARKUP)).toBe('\ufeffone\r\ntwo\r\nthree');
   expect(await api.kv.ttl(MARKUP)).toBeLessThan(3_600_001);
-  await act(page, `Time to live of ${MARKUP}`, 'Save', { 'Seconds from now': '' });
+  await act(page, `TTL of ${MARKUP}`, 'Save', { 'Seconds from now': '' });
   await expect.poll(() => api.kv.ttl(MARKUP)).toBe(Infinity);
   await act(page, `Delete ${MARKUP}`, 'Delete');
   await expect.poll(() => api.kv.get(MARKUP)).toBeNull();
@@ -45,7 +45,7 @@ test('an edit keeps line ends and the time to live, and reports a concurrent cha
 
 test('a key is created once, also with a name that no path can hold', async ({ page }) => {
   await page.goto('/#/keys');
-  await act(page, 'Create a key', 'Create', { Name: '..', Value: 'first', 'Time to live (seconds)': '600' });
+  await act(page, 'Create a key', 'Create', { Name: '..', Value: 'first', 'TTL (seconds)': '600' });
   await shows(page.getByRole('region', { name: 'The key' }), /min later.*first/);
   await page.getByRole('link', { name: '← Keys' }).click();
   await act(page, 'Create a key', 'Create', { Name: '..', Value: 'second' });

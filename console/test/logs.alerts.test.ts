@@ -45,7 +45,7 @@ test('a rule is tried, fires, leads to its records and is silenced', async ({ pa
   await shows(firing, /errors.*firing.*source: web; 3 records/);
   await shows(page.getByRole('table', { name: 'History' }), 'firing');
   await button(firing, 'Details').click();
-  await checkView(page, 'logs-alerts');
+  await checkView(page);
   await act(page, 'Silence', 'Silence', { Comment: MARKUP });
   await page.getByRole('link', { name: 'Search around that time' }).click();
   await shows(page.getByRole('group', { name: 'Filters' }), 'source: web');
@@ -77,7 +77,7 @@ test('a rule of each kind is added, and saving it again changes nothing else', a
       { query, threshold: 0.5 },
     ],
     requests: [
-      { Threshold: '0.05', 'Least requests': '20', 'Group by': 'endpoint', Filters: 'service: till' },
+      { Threshold: '0.05', 'Min requests': '20', 'Group by': 'endpoint', Filters: 'service: till' },
       { metric: 'error_rate', threshold: 0.05, min_count: 20, group_by: ['endpoint'], filters: { service: 'till' } },
     ],
   } as const;

@@ -79,7 +79,7 @@ test('an entry is written for a pattern, voted on, edited in a conflict, and res
   await shows(page.getByRole('article'), /score 0.95.*pattern 0.95/);
   await button(page, 'Helpful: 0').click();
   await shows(page.getByRole('article'), /score 0.96.*feedback.*Helpful: 1/);
-  await checkView(page, 'logs-knowledge');
+  await checkView(page);
   await button(page, 'Explain').click();
   await shows(answer(page), /Switch to the second gateway.*Rules/);
 
@@ -180,7 +180,7 @@ test('providers are chosen and tested, and the chat streams, stops and falls bac
   await shows(answer(page), 'at the gateway. Answering');
   first.end('\nThe login has failed once, and is not related.');
   await shows(answer(page), 'Model llama3.2 at local · 1,200 tokens in, 80 out · cost 0.002');
-  await checkView(page, 'logs-assistant');
+  await checkView(page);
 
   await button(page, 'Ask').click();
   const second = await called();

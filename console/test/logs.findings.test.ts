@@ -97,7 +97,7 @@ test('the timeline finds the skew of a clock, and corrects the order of entries'
   await shows(entries, /requests wait.*order 7 failed.*08:08:30\.000.*process 7/);
   await page.getByRole('switch').check();
   await shows(entries, /08:07:00\.000.*process 7.*, 7 requests wait.*order 7 failed/);
-  await checkView(page, 'logs-timeline');
+  await checkView(page);
   await page.getByRole('link', { name: 'Use as the reference: database.log' }).click();
   await shows(lanes, /shop\.log.*Clock 1\.5 min behind/);
   await lanes.getByLabel('shop.log', { exact: true }).check();
@@ -118,7 +118,7 @@ test('a file is analysed, and compared with an earlier one', async ({ page }) =>
   const main = page.getByRole('main');
   await shows(main, /late\.log completed.*Quality score \d+ %/);
   await shows(page.getByRole('table', { name: 'Patterns' }), /No space left on device ?60 ?infrastructure/);
-  await checkView(page, 'logs-analysis');
+  await checkView(page);
   await button(page, /^Anomalies/).click();
   await shows(page.getByRole('list', { name: 'Anomalies' }), 'No space left on device');
   await button(page, 'Bottlenecks').click();

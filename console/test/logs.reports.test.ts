@@ -45,7 +45,7 @@ test('an analysis and the records of a search are downloaded', async ({ page }) 
   expect(await downloaded(page)).toEqual(['exported-Störung.html', expect.stringContaining('ann@example.com')]);
   await button(page, 'Export the analysis').click();
   await page.getByLabel('Format').selectOption('json');
-  await page.getByLabel('Hide secrets').check();
+  await page.getByLabel('Redact secrets').check();
   const [, json] = await downloaded(page);
   expect([JSON.parse(json).result.summary.records, json.includes('ann@')]).toEqual([301, false]);
 
@@ -83,7 +83,7 @@ test('a share link is created, shown once, opened and revoked', async ({ page })
     (await fetch(url, { method: 'POST', body: new URLSearchParams({ password }) })).status;
   const links = page.getByRole('table', { name: 'Share links' });
   await shows(links, /Support ?active ?0 of 3 ?yes ?yes/);
-  await checkView(page, 'logs-share');
+  await checkView(page);
   expect([await visit('wrong horse'), await visit('correct horse')]).toEqual([401, 200]);
 
   await act(page, 'Share the report', 'Create a link', { Name: MARKUP });

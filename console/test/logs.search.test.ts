@@ -16,7 +16,7 @@ test('a search is narrowed by level, top values and the histogram, and is saved'
   await shows(total, /^1,200 records/);
   await shows(top, /payment of order <\*> failed ?60 ?5 %/);
   await shows(page.getByRole('main'), 'The index is ready. It has 1,200 records');
-  await checkView(page, 'logs-search');
+  await checkView(page);
   await button(page, 'More').click();
   await expect.poll(() => table.getAttribute('aria-rowcount')).toBe('401');
 
@@ -116,8 +116,8 @@ test('the class of a pattern is explained, corrected, and changed by a rule', as
   await expect.poll(() => table.getAttribute('aria-rowcount')).toBe('2');
 
   await page.getByLabel('Severity').selectOption('');
-  await button(page, 'Rules for categories').click();
-  const rules = page.getByRole('region', { name: 'Rules for categories' });
+  await button(page, 'Classification rules').click();
+  const rules = page.getByRole('region', { name: 'Classification rules' });
   const yaml = (category: string) => `# ${MARKUP}\nrules:\n  - { id: ledger, category: ${category}, any: [ledger] }\n`;
   await page.getByLabel('Rules as YAML').fill(yaml('theirs'));
   await button(rules, 'Save').click();

@@ -23,7 +23,7 @@ test('a project is created, and a file is parsed in the page before it is upload
   await choose(page, 'shop.log.gz', gzipSync(shopLog(400).join('\n')));
   const preview = page.getByRole('region', { name: 'Preview' });
   await shows(preview, /460 lines in 400 entries.*log4j 400.*info 326, warn 54, error 20/);
-  await checkView(page, 'logs-preview');
+  await checkView(page);
   await button(preview, /4 lines payment of order 48005/).click();
   await shows(page.getByRole('region', { name: 'Entry' }), /Payments\.java:88.*Logger com\.example\.shop\.Checkout/);
   await button(page, 'Close').click();
@@ -108,7 +108,7 @@ test('a pattern shows its counts over time and leads to its records', async ({ p
   await page.getByRole('link', { name: 'Patterns' }).click();
   await page.getByRole('link', { name: 'payment of order <*> failed' }).click();
   await shows(page.getByRole('region', { name: 'Pattern' }), /Entries per (minute|hour).*Levels error 60/);
-  await checkView(page, 'logs');
+  await checkView(page);
 
   await button(page, 'Edit the pattern').click();
   await page.getByLabel('Name').fill(MARKUP);

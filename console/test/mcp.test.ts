@@ -23,7 +23,7 @@ test('a tool is called in a tier, page by page, and its link opens', async ({ pa
   await page.getByRole('link', { name: 'log_pattern_list' }).click();
   await button(page, 'Call').click();
   await shows(result, /of 800 tokens.*payment of order <\*> failed/);
-  await checkView(page, 'mcp');
+  await checkView(page);
   await result.getByRole('link').click();
   await shows(page.getByRole('table', { name: 'Patterns' }), 'payment of order');
 });

@@ -12,15 +12,13 @@ test('the overview shows the load', async ({ page }) => {
   await page.goto('/');
   await shows(page.getByRole('main'), /up for .* ready/);
 
-  // The picture for the manual needs some points.
-  const end = Date.now() + (process.env.SCREENSHOTS ? 60_000 : 0);
   // A legend has the last point, so the load must last until both have shown it.
   const legends = () => page.getByRole('figure').allTextContents();
   const LOADED = /Throughput.*keys\s+[1-9].*Latency, 99th percentile\s+keys\s+[\d.]+ [µm]?s/s;
-  for (let round = 0; Date.now() < end || !LOADED.test((await legends()).join()); round++) {
+  for (let round = 0; !LOADED.test((await legends()).join()); round++) {
     await api.http('PUT', `/api/v1/kv/visits:${round % 1000}`, { body: { value: round } });
   }
-  await checkView(page, 'overview');
+  await checkView(page);
 });
 
 test('an alert leads to its cause', async ({ page }) => {

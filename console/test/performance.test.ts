@@ -12,10 +12,10 @@ test('an operation is compared with its baseline, and a rule watches it', async 
   const body = { type: 'histogram', values: Array(40).fill(0.5), labels: { shop: MARKUP } };
   await api.http('POST', '/api/v1/performance/metrics/checkout_seconds', { body });
   await page.goto('/#/performance?filter=checkout');
-  await act(page, 'Set the baseline of custom.checkout_seconds', 'Set', { 'Usual mean in ms': '250' });
+  await act(page, 'Set the baseline of custom.checkout_seconds', 'Set', { 'Baseline mean (ms)': '250' });
   await shows(page.getByRole('table'), /checkout_seconds.*500 ms.*250 ms ?\+100.0 % ?critical/);
   await shows(page.locator('.banner'), /critical: .*checkout_seconds/);
-  await checkView(page, 'performance');
+  await checkView(page);
   expect(await saved(page, 'Report as HTML')).toContain('checkout_seconds');
   const reset = button(page, 'Reset the baseline of custom.checkout_seconds');
   await reset.click();

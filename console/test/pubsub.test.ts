@@ -18,7 +18,7 @@ test('the monitor shows the messages of a pattern, and keeps those of a pause', 
   await shows(table, /eu.paid.*us.created.*eu.created/);
   await button(table, 'Show').first().click();
   await shows(page.getByRole('region', { name: 'orders.eu.paid' }), /trace 4711.*"order": 1043/);
-  await checkView(page, 'pubsub');
+  await checkView(page);
 
   await button(page, 'Pause').click();
   await api.pubsub.publish('orders.scan', new Uint8Array([255, 1]));

@@ -45,7 +45,7 @@ test('an operator redrives the dead letters with one error, and deletes the othe
 
   await page.goto('/#/queues?name=mail&tab=dead&id=2');
   await shows(page.getByRole('region', { name: 'Message 2' }), /no such mailbox.*bob@example.org/);
-  await checkView(page, 'queues');
+  await checkView(page);
   await act(page, 'Delete message 2', 'Delete');
   await shows(page.getByRole('main'), 'Dead letters (3)');
   await page.getByLabel('Filter by error').fill('refused');
@@ -74,7 +74,7 @@ test('a queue is configured, paused, purged and deleted, also with a name that n
   await page.getByRole('link', { name: '..', exact: true }).click();
 
   await page.getByRole('link', { name: 'Settings' }).click();
-  await page.getByLabel('Most messages').fill('1');
+  await page.getByLabel('Max depth').fill('1');
   await api.queues.create('..', { prefetch: 7 });
   await button(page, 'Save').click();
   await shows(main, 'The queue is full');

@@ -19,7 +19,7 @@ const publish = async (room: string, event: object) =>
 
 /** Publishes until the events fill more than one page and more than one bar of the chart. */
 async function fill(room: string): Promise<void> {
-  const end = 1000 * (Math.floor(Date.now() / 1000) + (process.env.SCREENSHOTS ? 30 : 1));
+  const end = 1000 * (Math.floor(Date.now() / 1000) + 1);
   for (let order = 7000; order < 7050 || Date.now() < end + 100; order++) {
     const fields = { key: `user-${order % 50}`, data: { order, total: 12 + ((order * 13) % 90), currency: 'EUR' } };
     const events = ['cart.opened', 'order.placed', 'order.paid'].map((event) => ({ event, ...fields }));
@@ -45,7 +45,7 @@ test('a room is followed live, and read from a time on', async ({ page }) => {
   await shows(page.getByRole('figure'), new RegExp(`Events per 1 s.*events ${lastBar} ?$`));
   await publish(room, { event: 'order.refunded', key: 'user-7', data: { order: 7012, total: 31 } });
   await shows(top, /order\.refunded.*\{"order":7012,"total":31\}/);
-  await checkView(page, 'rooms');
+  await checkView(page);
 
   const jump = page.getByLabel('Offset or time');
   await jump.fill('yesterday');
@@ -61,7 +61,7 @@ test('a room is followed live, and read from a time on', async ({ page }) => {
 
 test('a room with any name is created, gets an event, and is deleted', async ({ page }) => {
   await page.goto('/#/rooms');
-  await act(page, 'Create a room', 'Create', { Name: MARKUP, 'Keep at most this many events': '5' });
+  await act(page, 'Create a room', 'Create', { Name: MARKUP, 'Retention (events)': '5' });
   await shows(page.getByRole('main'), /keeps 5 events.*No events yet/);
   await act(page, 'Publish an event', 'Publish', { Type: MARKUP, Data: '{"id": 9007199254740993' });
   await shows(page.getByRole('dialog').locator('small.bad'), 'is not JSON');
@@ -125,7 +125,7 @@ test('an event shows its causes and effects in all rooms', async ({ page }) => {
   const names = ['order.placed', 'card.charged', 'order.paid', 'order.shipped', 'receipt.sent'];
   expect(await Promise.all(names.map(level))).toEqual([0, 1, 2, 3, 2].map((depth) => `level ${depth}`));
   await expect.poll(() => table(page, 'Correlated events').getByRole('row').count()).toBe(6);
-  await checkView(page, 'rooms-causes');
+  await checkView(page);
 });
 
 test('a dead letter of a shared group is found and redriven', async ({ page }) => {

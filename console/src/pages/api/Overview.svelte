@@ -103,7 +103,7 @@
   {@const { data, total, metadata, endpoints, countries, progress } = found.value}
   {#if metadata.partial}<p class="banner warn">A part of this range is no longer kept.</p>{/if}
   {#each progress.rows as { project, late, future, lost_batches, lag_ms } (project)}
-    {#if lag_ms > LAG_MS_MAX}<p class="banner warn">The figures of {project} are {duration(lag_ms)} behind.</p>{/if}
+    {#if lag_ms > LAG_MS_MAX}<p class="banner warn">The metrics of {project} are {duration(lag_ms)} behind.</p>{/if}
     {#if late + future + lost_batches > 0}
       <p class="muted">
         Not counted in {project}, in all time: {plural(late, 'late record')}, {count(future)} from the future,

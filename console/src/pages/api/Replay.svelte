@@ -131,7 +131,7 @@
       facts={known({
         'Sent to': result.url,
         Status: `${result.status} after ${duration(result.duration_ms)}`,
-        'Left out': result.omitted.join(', '),
+        Omitted: result.omitted.join(', '),
       })}
     />
     {#if rows.length > 0}<Table label="Differences" {rows} {columns} key={(row) => row} lines={10} empty="" />{/if}

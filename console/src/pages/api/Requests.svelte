@@ -16,7 +16,7 @@
   const fields = $derived([
     ...scope,
     { name: 'status', label: 'Status', placeholder: '404 or 5xx' },
-    { name: 'duration_ms__gte', label: 'At least ms' },
+    { name: 'duration_ms__gte', label: 'Min duration (ms)' },
     { name: 'country', label: 'Country', placeholder: 'DE' },
     { name: 'search', label: 'Words', placeholder: snapshots ? 'also in bodies' : 'path, user or id' },
   ]);

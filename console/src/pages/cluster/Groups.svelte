@@ -49,7 +49,7 @@
 </script>
 
 {#snippet leader(group: Group)}
-  {#if group.leader}{group.leader}{:else}<span class="badge bad">no answer</span>{/if}
+  {#if group.leader}{group.leader}{:else}<span class="badge bad">unreachable</span>{/if}
 {/snippet}
 {#snippet action({ group, shards }: Group)}
   {#if session.identity?.is_admin && group > 1 && shards.length === 0}
@@ -65,7 +65,7 @@
 {/snippet}
 
 <div class="row">
-  <h2>Groups and shards</h2>
+  <h2>Shard groups</h2>
   {#if session.identity?.is_admin}
     <Action
       label="Add group"

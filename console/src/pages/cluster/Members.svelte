@@ -8,14 +8,14 @@
 
   const voters = $derived(status.members.filter(({ role }) => role === 'leader' || role === 'voter'));
   const answering = $derived(voters.filter(({ answers }) => answers).length);
-  const majority = $derived(Math.floor(voters.length / 2) + 1);
+  const quorum = $derived(Math.floor(voters.length / 2) + 1);
   const silent = $derived(status.members.filter(({ answers }) => !answers).map(({ name }) => name));
   const columns: Column<Member>[] = [
     { title: 'Member', text: ({ name }) => (name === status.node ? `${name} (this server)` : name) },
     { title: 'Address', text: ({ address }) => address },
-    { title: 'Role', text: ({ role }) => role, width: 6 },
+    { title: 'Role', text: ({ role }) => (role === 'voter' ? 'follower' : role), width: 6 },
     { title: 'State', cell: answers, width: 8 },
-    { title: 'Entries behind', text: ({ behind }) => count(behind), width: 9, numeric: true },
+    { title: 'Lag (entries)', text: ({ behind }) => count(behind), width: 9, numeric: true },
     { title: 'Version', text: ({ version }) => version ?? '–', width: 7 },
     { title: 'Actions', cell: actions, width: 11 },
   ];
@@ -34,7 +34,7 @@
 </script>
 
 {#snippet answers(member: Member)}
-  <span class="badge {member.answers ? 'good' : 'bad'}">{member.answers ? 'answers' : 'no answer'}</span>
+  <span class="badge {member.answers ? 'good' : 'bad'}">{member.answers ? 'reachable' : 'unreachable'}</span>
 {/snippet}
 {#snippet actions({ name, role }: Member)}
   {#if session.identity?.is_admin && status.leader && role !== 'spare'}
@@ -55,9 +55,9 @@
   {/if}
 {/snippet}
 
-{#if answering < majority}
+{#if answering < quorum}
   <p class="banner bad" role="alert">
-    The cluster has no majority, so reads and writes fail. It needs {majority} of its {voters.length} voters. Start {silent.join(
+    The cluster has no quorum, so reads and writes fail. It needs {quorum} of its {voters.length} voters. Start {silent.join(
       ' or ',
     )}, or repair the network between the members.
   </p>
@@ -82,7 +82,7 @@
   tiles
   facts={[
     { name: 'Leader', value: status.leader || 'none', note: `term ${status.term}` },
-    { name: 'Voters that answer', value: `${answering} of ${voters.length}`, note: `a majority is ${majority}` },
+    { name: 'Reachable voters', value: `${answering} of ${voters.length}`, note: `the quorum is ${quorum}` },
     { name: 'Feature level', value: String(status.feature_level) },
   ]}
 />

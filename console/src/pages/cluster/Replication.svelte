@@ -115,7 +115,7 @@
           <p>This server becomes a replica and refuses writes. Its connections close.</p>
           <Field
             name="address"
-            label="Address of the primary"
+            label="Primary address"
             required
             placeholder="db1:15600"
             hint="With its replication.port."
@@ -123,7 +123,7 @@
           />
           <Field
             name="replace_data"
-            label="Give up the data of this server"
+            label="Replace the data of this server"
             type="checkbox"
             hint="It is kept in a folder damaged-… of the data folder."
             bind:value={replace}

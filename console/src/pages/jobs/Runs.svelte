@@ -34,7 +34,7 @@
     { title: 'Type', text: ({ type }) => type, width: 12 },
     { title: 'Status', cell: status, width: 10 },
     figure('Attempts', 6.5, (row) => row.attempts),
-    figure('Took', 6, (row) => Number(row.ended_ms) - Number(row.started_ms), duration),
+    figure('Duration', 6, (row) => Number(row.ended_ms) - Number(row.started_ms), duration),
     {
       title: 'Error or note',
       text: (row) => (row.status === 'completed' ? row.note : (row.last_error ?? row.note)) ?? '',

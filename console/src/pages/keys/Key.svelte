@@ -86,15 +86,15 @@
           <h3>The present value, version {conflict.version}</h3>
           <Payload label="The present value" value={conflict.value} />
         {:else if conflict === null}
-          <p>Saving creates the key again, without a time to live.</p>
+          <p>Saving creates the key again, without a TTL.</p>
         {:else if entry.expireAtMs}
-          <p class="muted">The key keeps its time to live.</p>
+          <p class="muted">The key keeps its TTL.</p>
         {/if}
       </Action>
     {/if}
     <Action
-      label="Time to live"
-      title="Time to live of {key}"
+      label="TTL"
+      title="TTL of {key}"
       submit="Save"
       run={setTtl}
       onopen={() => (ttl = entry.expireAtMs ? secondsLeft(entry.expireAtMs) : undefined)}

@@ -46,7 +46,7 @@
       <BytesField name="value" label="Value" bind:draft={fresh.draft} />
       <Field
         name="ttl"
-        label="Time to live (seconds)"
+        label="TTL (seconds)"
         type="number"
         min={1}
         hint="Empty: it does not expire."

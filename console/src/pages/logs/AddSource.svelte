@@ -8,7 +8,7 @@
   const TYPES = {
     syslog: 'Listen for syslog',
     gelf: 'Listen for GELF',
-    file: 'Follow a file',
+    file: 'Tail a file',
     command: 'Run a command',
     http: 'Poll a URL',
     push: 'Name the lines that clients send',

@@ -104,7 +104,7 @@
     <div class="columns">
       <div class="stack">
         <Chart title="Entries per {chart.per}" lines={['entries']} columns={chart.columns} bars />
-        <div class="row" role="group" aria-label="Width of a bar">
+        <div class="row" role="group" aria-label="Bucket width">
           {#each charts as { per } (per)}
             <button aria-pressed={per === chart.per} onclick={() => (chosen = per)}>{per}</button>
           {/each}

@@ -91,4 +91,4 @@
 {#if editsRules}
   <Rules project={id} onsaved={rulesSaved} onclose={() => (editsRules = false)} />
 {/if}
-<div><button aria-expanded={editsRules} onclick={() => (editsRules = true)}>Rules for categories</button></div>
+<div><button aria-expanded={editsRules} onclick={() => (editsRules = true)}>Classification rules</button></div>

@@ -62,7 +62,7 @@
   />
   <Field
     name="retention_ms"
-    label="Days to keep records"
+    label="Retention (days)"
     type="number"
     min={0}
     placeholder={project ? 'unchanged' : "the server's default"}
@@ -71,7 +71,7 @@
   />
   <Field
     name="retention_bytes"
-    label="MiB of compressed records to keep"
+    label="Retention (compressed MiB)"
     type="number"
     min={0}
     placeholder={project ? 'unchanged' : "the server's default"}

@@ -41,7 +41,7 @@
         note: memoryMax > 0 ? `of ${bytes(memoryMax)}` : 'without a limit',
       },
       {
-        name: 'Log on disk',
+        name: 'Write-ahead log',
         value: bytes(metrics.sum('log_bytes')),
         note: snapshot > 0 ? `snapshot ${duration(Math.max(0, Date.now() - 1000 * snapshot))} ago` : 'no snapshot yet',
       },
@@ -77,9 +77,9 @@
     {/each}
   </div>
 {:else if !monitor.hasMetrics}
-  <p>The figures of the server need its metrics, but the setting <code>metrics.enabled</code> is false.</p>
+  <p>The overview needs metrics, but the setting <code>metrics.enabled</code> is false.</p>
 {:else if !monitor.mayReadMetrics}
-  <p>The figures of the server need the permission <code>admin=read</code>. The other pages show what you may read.</p>
+  <p>The overview needs the permission <code>admin=read</code>. The other pages show what you may read.</p>
 {/if}
 
 <style>

@@ -35,7 +35,7 @@ export const charts = [
     rooms: p99('stream_operation'),
     topics: p99('topic_operation'),
   }),
-  chart('Memory of the data', bytes, {
+  chart('Data memory', bytes, {
     keys: (metrics) => memory(metrics, 'used') - memory(metrics, 'messages'),
     queues: (metrics) => metrics.sum('queue_memory_bytes'),
     'rooms and groups': (metrics) => Math.max(0, memory(metrics, 'messages') - metrics.sum('queue_memory_bytes')),
@@ -46,11 +46,11 @@ export const charts = [
     WebSocket: (metrics) => metrics.sum('websocket_connections_active'),
     'event streams': (metrics) => metrics.sum('sse_connections_active'),
   }),
-  chart('Duration of fsync', duration, {
+  chart('Fsync latency', duration, {
     median: (metrics) => 1000 * metrics.quantile(0.5, 'log_fsync_duration_seconds'),
     '99th percentile': p99('log_fsync'),
   }),
-  chart('Memory of the process', bytes, {
+  chart('Process memory', bytes, {
     resident: (metrics) => metrics.sum('process_memory_bytes', { type: 'resident' }),
     heap: (metrics) => metrics.sum('process_memory_bytes', { type: 'heap_used' }),
   }),

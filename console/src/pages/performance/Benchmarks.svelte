@@ -73,7 +73,14 @@
     <Field name="families" label="Family" options={FAMILIES} bind:value={form.family} />
     <Field name="duration_ms" label="Time for each operation" required bind:value={form.time} />
     <Field name="clients" label="Clients" type="number" min="1" max="8" bind:value={form.clients} />
-    <Field name="value_bytes" label="Bytes of a value" type="number" min="1" max="4096" bind:value={form.value_bytes} />
+    <Field
+      name="value_bytes"
+      label="Value size (bytes)"
+      type="number"
+      min="1"
+      max="4096"
+      bind:value={form.value_bytes}
+    />
   </Action>
 </div>
 <Problem error={runs.error ?? shown?.error} />

@@ -72,7 +72,7 @@
     onopen={() => (typed = String(baseline_ms ?? mean_ms))}
     run={() => send('PUT', { body: { operation, mean_ms: Number(typed) } }, 'The baseline is set.')}
   >
-    <Field name="mean_ms" label="Usual mean in ms" required bind:value={typed} />
+    <Field name="mean_ms" label="Baseline mean (ms)" required bind:value={typed} />
   </Action>
   {#if stored.some((each) => each.operation === operation)}
     <Action
@@ -109,7 +109,7 @@
       </Action>
       <a href={link('config', { filter: 'performance.' })}>Thresholds</a>
     {/if}
-    <span class="muted">The figures cover the last {duration(overview.value.window_ms)} of this server.</span>
+    <span class="muted">The metrics cover the last {duration(overview.value.window_ms)} of this server.</span>
   </div>
 {/if}
 <Table label="Operations" {rows} {columns} key={(row) => row.operation} empty="No such operation has run lately." />

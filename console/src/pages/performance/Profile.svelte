@@ -38,7 +38,7 @@
 
 <Form submit="Record" inline run={record}>
   <Field name="duration_ms" label="Duration" required bind:value={time} />
-  <Field name="event" label="Of" options={{ cpu: 'CPU time', alloc: 'Allocations' }} bind:value={event} />
+  <Field name="event" label="Event" options={{ cpu: 'CPU time', alloc: 'Allocations' }} bind:value={event} />
 </Form>
 <p class="muted" aria-live="polite">
   {note || 'A profile shows where this server spends its time. Record it under load.'}

@@ -33,7 +33,7 @@
 {#snippet status(row: Row)}<Status status={row.state} />{/snippet}
 
 <p>
-  A rule of the kind <em>Performance of the server</em> notifies the channels of its project.
+  A rule of the kind <em>Server performance</em> notifies the channels of its project.
   {#each found.value?.rows.slice(0, 1) ?? [] as { id } (id)}
     <a href={to(id, 'rules')}>Add one to {id}</a>, or to <a href={link('logs')}>another project</a>.
   {:else}

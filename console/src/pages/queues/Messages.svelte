@@ -41,7 +41,7 @@
   const ofDead: Column<Stored>[] = [
     { title: 'Reason', width: 8.5, text: ({ reason = '' }) => REASONS[reason] ?? reason },
     { title: 'Last error', text: (row) => nameOf(row.error, row.error_base64) },
-    { title: 'Died', width: 11.5, text: (row) => second(row.last_died_ms) },
+    { title: 'Dead-lettered', width: 11.5, text: (row) => second(row.last_died_ms) },
   ];
   const columns: Column<Stored>[] = $derived([
     { title: 'Id', width: 7.5, text: (row) => row.message_id, href: (row) => route.with({ id: row.message_id }) },

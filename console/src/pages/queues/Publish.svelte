@@ -42,14 +42,7 @@
         bind:value={numbers.priority}
       />
       <Field name="delay_ms" label="Delay (ms)" type="number" min={0} max={MILLIS_MAX} bind:value={numbers.delay_ms} />
-      <Field
-        name="ttl_ms"
-        label="Time to live (ms)"
-        type="number"
-        min={0}
-        max={MILLIS_MAX}
-        bind:value={numbers.ttl_ms}
-      />
+      <Field name="ttl_ms" label="TTL (ms)" type="number" min={0} max={MILLIS_MAX} bind:value={numbers.ttl_ms} />
       <Field
         name="ordering_key"
         label="Ordering key"

@@ -100,7 +100,7 @@
     <Publish {queue} {onchange} />
     <Action label={stats.settings.paused ? 'Resume' : 'Pause'} run={toggle} />
     <Action danger label="Purge" title="Purge {queue}" run={purge} onopen={() => (scope = 'ready')}>
-      <Field name="scope" label="Delete for good" options={SCOPES} bind:value={scope} />
+      <Field name="scope" label="Delete permanently" options={SCOPES} bind:value={scope} />
       <p>This deletes {plural(stats.depth + (scope === 'all' ? stats.dead_letters : -stats.in_flight), 'message')}.</p>
     </Action>
     <Action danger label="Delete queue" title="Delete queue {queue}" run={remove} onopen={() => (force = false)}>

@@ -15,7 +15,7 @@
     Delivery: {
       lease_ms: millis('Lease', 'The time that a consumer has for a message.', 1),
       max_deliveries: {
-        label: 'Most deliveries',
+        label: 'Max deliveries',
         hint: 'After so many failed deliveries a message becomes a dead letter.',
         min: 1,
         max: 65_535,
@@ -31,16 +31,16 @@
       },
     },
     Limits: {
-      message_ttl_ms: millis('Time to live', 'An older message becomes a dead letter; 0: no limit.'),
+      message_ttl_ms: millis('TTL', 'An older message becomes a dead letter; 0: no limit.'),
       dedup_window_ms: millis('Deduplication window', 'How long a deduplication id is remembered.'),
       dead_letters_max: {
-        label: 'Most dead letters',
+        label: 'Max dead letters',
         hint: 'The oldest are deleted first. 0 keeps none.',
         max: INT_MAX,
       },
       dead_letter_retention_ms: millis('Retention of dead letters', 'Older ones are deleted; 0: no limit.'),
-      max_depth: { label: 'Most messages', hint: '0: no limit.' },
-      max_bytes: { label: 'Most bytes', hint: '0: no limit.' },
+      max_depth: { label: 'Max depth', hint: '0: no limit.' },
+      max_bytes: { label: 'Max bytes', hint: '0: no limit.' },
     },
   } satisfies Record<string, Record<string, Described>>;
 </script>

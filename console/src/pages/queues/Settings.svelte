@@ -31,7 +31,7 @@
         {#if title === 'Limits'}
           <Field
             name="overflow"
-            label="When the queue is full"
+            label="Overflow policy"
             options={OVERFLOW}
             bind:value={() => shown('overflow'), (value) => value === shown('overflow') || (edited.overflow = value)}
           />

@@ -35,13 +35,6 @@
       bind:value={from}
     />
     <Field name="lease_ms" label="Lease in milliseconds" type="number" min={1} required bind:value={leaseMs} />
-    <Field
-      name="max_deliveries"
-      label="Deliveries before an event is a dead letter"
-      type="number"
-      min={1}
-      required
-      bind:value={deliveries}
-    />
+    <Field name="max_deliveries" label="Max deliveries" type="number" min={1} required bind:value={deliveries} />
   {/if}
 </Action>

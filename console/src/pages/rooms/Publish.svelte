@@ -59,5 +59,5 @@
   <Field name="data_form" label="Send it as" options={{ json: 'JSON', text: 'text' }} bind:value={form} />
   <Field name="key" label="Key" placeholder="optional" bind:value={key} />
   <Field name="correlation_id" label="Correlation id" placeholder="optional" bind:value={correlation} />
-  <Field name="causation_id" label="Id of the event that caused it" placeholder="optional" bind:value={cause} />
+  <Field name="causation_id" label="Causation id" placeholder="optional" bind:value={cause} />
 </Action>

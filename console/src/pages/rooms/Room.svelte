@@ -60,7 +60,7 @@
       { name: 'Events', value: count(length), note: length ? `offsets ${first_offset} to ${next_offset - 1}` : '' },
       { name: 'Size', value: bytes(info.value.bytes), note: `keeps ${keeps(info.value)}` },
       {
-        name: 'Age of the oldest',
+        name: 'Oldest event age',
         value: duration(oldest_event_at && Math.max(0, Date.now() - oldest_event_at)),
         note: oldest_event_at ? time(oldest_event_at) : '',
       },

@@ -18,7 +18,7 @@
       sort: (room) => room.oldest_event_at ?? 0,
       width: 13,
     },
-    { title: 'Keeps', text: keeps, width: 13 },
+    { title: 'Retention', text: keeps, width: 13 },
   ];
 </script>
 

@@ -62,30 +62,16 @@
       bind:value={partitions}
     />
   {/if}
-  <Field
-    name="count"
-    label="Keep at most this many events"
-    type="number"
-    min={0}
-    placeholder="no limit"
-    bind:value={count}
-  />
-  <Field
-    name="bytes"
-    label="Keep at most this many bytes"
-    type="number"
-    min={0}
-    placeholder="no limit"
-    bind:value={bytes}
-  />
+  <Field name="count" label="Retention (events)" type="number" min={0} placeholder="no limit" bind:value={count} />
+  <Field name="bytes" label="Retention (bytes)" type="number" min={0} placeholder="no limit" bind:value={bytes} />
   <Field
     name="age_ms"
-    label="Keep events for this many milliseconds"
+    label="Retention (ms)"
     type="number"
     min={0}
     placeholder="no limit"
     hint="A day has 86400000."
     bind:value={ageMs}
   />
-  <Field name="compaction" label="Keep only the last event of each key" type="checkbox" bind:value={compacted} />
+  <Field name="compaction" label="Compact by key" type="checkbox" bind:value={compacted} />
 </Action>

@@ -18,7 +18,7 @@
     figure('Partitions', 7, ({ partitions }) => partitions.length),
     figure('Events', 8, (topic) => total(topic, 'message_count')),
     figure('Size', 7, (topic) => total(topic, 'total_bytes'), bytes),
-    { title: 'Keeps', text: keeps, width: 13 },
+    { title: 'Retention', text: keeps, width: 13 },
   ];
 </script>
 

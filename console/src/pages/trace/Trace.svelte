@@ -8,6 +8,7 @@
   import { path } from 'synap-client';
   import Filter from '../logs/Filter.svelte';
   import { linkOf, rowsOf, type Node, type Row } from './nodes';
+  import Recent from './Recent.svelte';
 
   type Trace = { nodes: Node[]; incomplete: { source: string; reason: string }[] };
 
@@ -39,7 +40,7 @@
       text: (row) => row.error ?? row.service ?? row.room ?? row.source ?? row.project ?? '',
     },
     { title: 'After', text: (row) => duration(row.time_ms - start), width: 5.5, numeric: true },
-    { title: 'Took', text: (row) => duration(row.duration_ms), width: 5.5, numeric: true },
+    { title: 'Duration', text: (row) => duration(row.duration_ms), width: 5.5, numeric: true },
     { title: 'Time', cell: bar, text: (row) => time(row.time_ms) },
   ];
 </script>
@@ -80,6 +81,7 @@
     A trace shows the requests, events, jobs, messages and logs that share an id. Requests, jobs and events link to
     theirs.
   </p>
+  <Recent />
 {:else if !found.error}
   {#each found.value?.incomplete ?? [] as { source, reason }, at (at)}
     <p class="banner warn">Incomplete ({source}): {GAPS[reason] ?? reason}.</p>

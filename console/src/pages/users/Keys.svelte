@@ -71,12 +71,7 @@
       <Field name="username" label="Owner" hint="The key may do what this user may do." bind:value={owner} />
     {/if}
     <Grants label="Limit it to these permissions" bind:value={grants} />
-    <Field
-      name="allowed_ips"
-      label="Limit it to these addresses"
-      placeholder="10.0.0.0/8, 192.168.1.7"
-      bind:value={addresses}
-    />
+    <Field name="allowed_ips" label="Allowed addresses" placeholder="10.0.0.0/8, 192.168.1.7" bind:value={addresses} />
     <Field
       name="expires_in_seconds"
       label="Expires after days"

@@ -30,7 +30,7 @@
       width: 13,
     },
     { title: 'Error', text: (row) => `${row.error || row.reason} (${plural(row.attempts, 'attempt')})` },
-    { title: 'Given up', text: ({ died_ms }) => second(died_ms), width: 11.5 },
+    { title: 'Dead-lettered', text: ({ died_ms }) => second(died_ms), width: 11.5 },
     { title: 'Actions', cell: actions, width: 10.5 },
   ];
 

@@ -56,10 +56,10 @@
       { name: 'Group', value: labelsText(row.labels) },
       { name: 'Example', value: row.example },
       { name: 'Since', value: second(row.started_ms) },
-      { name: 'Held back by', value: row.suppressed ?? '' },
+      { name: 'Suppressed by', value: row.suppressed ?? '' },
       { name: 'Notification', value: row.notification ?? '' },
       rulesById.get(row.rule)?.type === 'performance'
-        ? { name: 'Figures', value: 'Performance', href: link('performance') }
+        ? { name: 'Metrics', value: 'Performance', href: link('performance') }
         : { name: 'Records', value: 'Search around that time', href: records(row) },
     ].filter(({ value }) => value);
   }

@@ -85,7 +85,7 @@
       {:else if form.type === 'performance'}
         <Field
           name="metric"
-          label="Figure"
+          label="Metric"
           required
           hint="all, {Object.keys(RESOURCES).join(', ')}, regression or custom.NAME."
           bind:value={form.figure}
@@ -94,13 +94,13 @@
         <Field name="threshold" label="Threshold" hint="Empty: that of the settings." bind:value={form.threshold} />
         <Field name="filters" label="Filters" type="lines" placeholder="operation: kv.get" bind:value={form.filters} />
       {:else if form.type === 'requests'}
-        <Field name="metric" label="Figure" options={METRICS} bind:value={form.metric} />
+        <Field name="metric" label="Metric" options={METRICS} bind:value={form.metric} />
         {@render limit()}
         <Field name="window_ms" label="Window" required hint="Whole minutes, such as 5m." bind:value={form.window} />
         {#if form.metric !== 'count'}
           <Field
             name="min_count"
-            label="Least requests"
+            label="Min requests"
             type="number"
             min="0"
             hint="A group with fewer does not fire."
@@ -130,7 +130,7 @@
         {:else}
           <Field
             name="pattern_id"
-            label="Id of a pattern"
+            label="Pattern id"
             hint="Empty: {form.type === 'pattern' ? 'each unseen pattern' : 'all records'}."
             bind:value={form.pattern_id}
           />

@@ -21,7 +21,7 @@
 
   const silences = new Poll((signal) => list<Silence>(alertsOf(project, 'silences'), {}, signal), 5000);
   const columns: Column<Silence>[] = [
-    { title: 'Holds back', text: ({ matchers }) => labelsText(matchers) || 'all alerts' },
+    { title: 'Matchers', text: ({ matchers }) => labelsText(matchers) || 'all alerts' },
     { title: 'State', cell: status, width: 6.5 },
     { title: 'From', text: ({ starts_ms }) => second(starts_ms), width: 11.5 },
     { title: 'Until', text: ({ ends_ms }) => second(ends_ms), width: 11.5 },

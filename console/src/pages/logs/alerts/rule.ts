@@ -7,12 +7,12 @@ export const TYPES = {
   absence: 'Absence: no record',
   pattern: 'Pattern: one occurs',
   anomaly: 'Anomaly',
-  query: 'Query in LogQL',
-  requests: 'Requests of an API',
-  performance: 'Performance of the server',
+  query: 'LogQL query',
+  requests: 'API requests',
+  performance: 'Server performance',
 };
 export const RESOURCES: Record<string, string> = {
-  cpu: 'Processors',
+  cpu: 'CPU',
   event_loop: 'Event loop',
   memory: 'Memory',
   data: 'Data',
@@ -24,7 +24,7 @@ export const METRICS = {
   p50: 'p50 in ms',
   p95: 'p95 in ms',
   p99: 'p99 in ms',
-  count: 'Number of requests',
+  count: 'Request count',
 };
 export const OPERATORS: Record<string, string> = { gt: '>', gte: '≥', lt: '<', lte: '≤', eq: '=', ne: '≠' };
 

@@ -31,7 +31,7 @@
   }
 </script>
 
-<Detail title="Rules for categories" {onclose}>
+<Detail title="Classification rules" {onclose}>
   <Problem error={rules.error} />
   {#if rules.value}
     <div class="columns">

@@ -19,7 +19,7 @@
   const columns: Column<Evidence>[] = [
     { title: 'Evidence', text: ({ rule }) => rule },
     { title: 'Matched', text: ({ matched }) => matched, mono: true },
-    { title: 'Speaks for', text: (row) => [row.category, row.severity].filter(Boolean).join(', '), width: 12 },
+    { title: 'Indicates', text: (row) => [row.category, row.severity].filter(Boolean).join(', '), width: 12 },
     { title: 'Weight', text: ({ weight }) => count(weight), numeric: true, width: 5.5 },
   ];
 </script>

@@ -79,7 +79,7 @@
   {/if}
   <Field
     name="redact"
-    label="Hide secrets and personal data"
+    label="Redact secrets and personal data"
     type="checkbox"
     hint="Rules find them, so read the file before you pass it on."
     bind:value={redact}

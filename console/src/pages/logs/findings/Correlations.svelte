@@ -17,7 +17,7 @@
   const fields = [
     { name: 'by', label: 'Compare', options: subjects },
     { name: 'level', label: 'Level', options: LEVEL_CHOICES },
-    { name: 'lag', label: 'Longest lag', options: LAGS },
+    { name: 'lag', label: 'Max lag', options: LAGS },
     SENSITIVITY,
     FURTHER_PROJECTS,
   ];

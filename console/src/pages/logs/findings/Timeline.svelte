@@ -20,7 +20,7 @@
   const fields = [
     { name: 'search', label: 'Text', placeholder: 'all these words' },
     FURTHER_PROJECTS,
-    { name: 'skew_max', label: 'Largest skew', options: { '': '10 min', '26h': '26 h, for time zones' } },
+    { name: 'skew_max', label: 'Max clock skew', options: { '': '10 min', '26h': '26 h, for time zones' } },
   ];
   const body = $derived({
     search: route.get('search'),

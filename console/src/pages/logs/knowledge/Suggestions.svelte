@@ -22,7 +22,9 @@
 <Problem error={found.error} />
 {#if found.value}
   {@const { suggestions, entries_without_vector: waiting } = found.value}
-  {#if waiting > 0}<p class="warn">{plural(waiting, 'entry', 'entries')} could not be compared by meaning yet.</p>{/if}
+  {#if waiting > 0}<p class="warn">
+      {plural(waiting, 'entry', 'entries')} could not be compared semantically yet.
+    </p>{/if}
   {#each suggestions as { id, own, score, reasons, title, cause, solution } (id)}
     <article class="card stack" aria-label={title}>
       <div>

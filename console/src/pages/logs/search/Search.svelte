@@ -12,7 +12,7 @@
 
   let { id }: TabProps = $props();
 
-  const MODES = { '': 'Text', meaning: 'Meaning', both: 'Text and meaning' };
+  const MODES = { '': 'Text', meaning: 'Semantic', both: 'Hybrid' };
   const IN_THE_FORM = ['q', 'mode', 'level__gte', 'from', 'to', 'last_ms'];
 
   const asked = $derived(JSON.stringify(queryOf(route.parameters, range())));

@@ -49,7 +49,7 @@
   <Field name="max_views" label="View limit" type="number" min={1} placeholder="none" bind:value={views} />
   <Field
     name="redact"
-    label="Hide secrets and personal data"
+    label="Redact secrets and personal data"
     type="checkbox"
     hint="Rules find only known forms, so read an export of the report first."
     bind:value={redact}
