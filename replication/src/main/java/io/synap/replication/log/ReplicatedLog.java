@@ -51,10 +51,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     static final int ENTRY_BYTES_MAX = 1 << 20;
     static final int HEADER_BYTES = 16;
     static final int IN_FLIGHT_MAX = 4;
-    /**
-     * The longest useful lease: half of the time that members wait before an election. Members reject candidates while they hear
-     * the leader, but a candidate that was paused after it had asked can still be elected.
-     */
+    /** The longest lease. The next leader waits for its end, so it must be the same in all versions. */
     public static final long LEASE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -45,7 +45,7 @@ final class LegacyRpcCodec {
             }
             case SPARES -> SPARES + printSpares(request.getSpares());
             case MATCH_INDEXES -> MATCH_INDEXES + printMatchIndexes(request.getMatchIndexes());
-            case RPC_NOT_SET -> MEMBERSHIP_REQUEST;
+            case SUSPICION, RPC_NOT_SET -> MEMBERSHIP_REQUEST;
         };
     }
 
@@ -81,7 +81,7 @@ final class LegacyRpcCodec {
             case MATCHES_LEADER -> String.valueOf(response.getMatchesLeader());
             case SPARES -> MEMBERSHIP_RESPONSE + printSpares(response.getSpares());
             case MATCH_INDEXES -> MEMBERSHIP_RESPONSE + printMatchIndexes(response.getMatchIndexes());
-            case RESULT_NOT_SET -> MEMBERSHIP_RESPONSE;
+            case SUSPICION, RESULT_NOT_SET -> MEMBERSHIP_RESPONSE;
         };
     }
 
@@ -99,7 +99,7 @@ final class LegacyRpcCodec {
             case SPARES -> response.setSpares(parseSpares(body)).build();
             case MATCH_INDEXES ->
                 response.setMatchIndexes(parseMatchIndexes(body)).build();
-            case RPC_NOT_SET -> response.build();
+            case SUSPICION, RPC_NOT_SET -> response.build();
         };
     }
 

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -64,14 +63,9 @@ final class MatchIndexes {
         merge(group.call(member, request).getMatchIndexes());
     }
 
-    /** Exchanges the indexes with all other members that answer, at the same time. Returns whether any did. */
-    boolean exchangeWithOthers(RaftGroupClient group, String self) {
-        AtomicBoolean answered = new AtomicBoolean();
-        group.callOthers(self, other -> {
-            exchange(group, other.name());
-            answered.set(true);
-        });
-        return answered.get();
+    /** Exchanges the indexes with all other members that answer, at the same time. */
+    void exchangeWithOthers(RaftGroupClient group, String self) {
+        group.callOthers(self, other -> exchange(group, other.name()));
     }
 
     synchronized MatchIndexList toProto() {

@@ -9,10 +9,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
@@ -22,12 +28,11 @@ import org.slf4j.LoggerFactory;
  * Checks that this server is still a valid member of its cluster. It owns the {@link MatchIndexes} and the spare registry.
  * Thread-safe.
  */
-final class MembershipMonitor implements Closeable {
+final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipMonitor.class);
     private static final int CLUSTER_ID_CHECKS = 15;
     private static final long CHECK_SECONDS = 2;
     private static final int CHECKS_PER_SAVE = 5;
-    private static final int ROLLBACK_CHECK_ATTEMPTS = 3;
 
     private final RaftGroupClient group;
     private final RaftServer server;
@@ -38,6 +43,12 @@ final class MembershipMonitor implements Closeable {
     private final MatchIndexes matchIndexes = new MatchIndexes();
     private final SpareNodeRegistry spares = new SpareNodeRegistry();
     private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** The members whose match indexes have shown no rollback of this one since its start. */
+    private final Set<RaftPeerId> checkedWith = ConcurrentHashMap.newKeySet();
+
+    /** The last log index at the start; empty if the folder belonged to no cluster. */
+    private volatile OptionalLong startIndex = OptionalLong.empty();
 
     /** The last that were logged. Confined to the thread that checks. */
     private List<String> foreignMembers = List.of();
@@ -70,12 +81,11 @@ final class MembershipMonitor implements Closeable {
         // At the same time, because each waits for members that do not answer.
         CompletableFuture<Map<String, RaftGroupId>> ids =
                 CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
-        // On a loaded machine, the first RPCs of a process can time out. A member that is down refuses at once.
-        for (int attempt = 1;
-                !matchIndexes.exchangeWithOthers(group, self) && attempt < ROLLBACK_CHECK_ATTEMPTS;
-                attempt++) {
-            LOG.debug("no member answers the rollback check; retrying");
-        }
+        startIndex = OptionalLong.of(last);
+        group.callOthers(self, other -> {
+            matchIndexes.exchange(group, other.name());
+            checkedWith.add(other.id());
+        });
         checkFence(ids.join());
         if (RaftNode.storedMembers(promotion.directory(), group.raft().getGroupId())
                 .isEmpty()) {
@@ -86,6 +96,47 @@ final class MembershipMonitor implements Closeable {
         if (matchIndexes.matchIndex(self) > last) {
             throw new MemberDataQuarantine.RolledBackException(last, matchIndexes.matchIndex(self));
         }
+    }
+
+    @Override
+    public void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException {
+        ensureCheckedWith(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()));
+    }
+
+    /** A voter that lacks entries that it has acknowledged gets no vote. Ratis tells a removed one to stop. */
+    @Override
+    public boolean allowsVote(RequestVoteRequestProto request) throws IOException {
+        RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+        ensureCheckedWith(candidate);
+        return group.raft().getPeer(candidate) == null
+                || request.getCandidateLastEntry().getIndex() >= matchIndexes.matchIndex(ClusterMember.name(candidate));
+    }
+
+    /**
+     * Repeats the rollback check with a member that did not answer at the start, before this one votes for it or follows it. A member that
+     * was added meanwhile cannot be asked: its address comes with its entries.
+     */
+    private void ensureCheckedWith(RaftPeerId sender) throws IOException {
+        if (startIndex.isEmpty() || checkedWith.contains(sender) || group.raft().getPeer(sender) == null) {
+            return;
+        }
+        matchIndexes.exchange(group, ClusterMember.name(sender));
+        long confirmed = matchIndexes.matchIndex(self);
+        long last = Math.max(
+                startIndex.getAsLong(),
+                division().map(MembershipMonitor::lastIndex).orElse(-1L));
+        if (confirmed > last) {
+            var rolledBack = new MemberDataQuarantine.RolledBackException(last, confirmed);
+            checkedWith.clear();
+            roleListener.onFailure(rolledBack);
+            throw rolledBack;
+        }
+        checkedWith.add(sender);
+    }
+
+    private static long lastIndex(RaftServer.Division division) {
+        return Math.max(
+                division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
     }
 
     /** @param belongs whether the folder belongs to a cluster already */
@@ -153,8 +204,7 @@ final class MembershipMonitor implements Closeable {
         recordCommitIndexes(division);
         // First, because both grow.
         long confirmed = matchIndexes.matchIndex(self);
-        long last = Math.max(
-                division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
+        long last = lastIndex(division);
         if (membership.wasPromoted() && confirmed > last) {
             roleListener.onFailure(new MemberDataQuarantine.RolledBackException(last, confirmed));
         }

@@ -16,6 +16,7 @@ final class MembershipRpcHandler {
     private final RoleListener roleListener;
     private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
     private volatile @Nullable MembershipMonitor monitor;
+    private volatile @Nullable EarlyElection election;
 
     MembershipRpcHandler(RoleListener roleListener, Function<@Nullable AppliedIndex, MemberStatus> memberStatus) {
         this.roleListener = roleListener;
@@ -23,7 +24,8 @@ final class MembershipRpcHandler {
     }
 
     /** Called before the Raft server starts. */
-    void setMonitor(MembershipMonitor current) {
+    void attach(MembershipMonitor current, EarlyElection early) {
+        election = early;
         monitor = current;
     }
 
@@ -54,6 +56,8 @@ final class MembershipRpcHandler {
             case SPARES -> response.setSpares(Objects.requireNonNull(monitor).onHeartbeats(request.getSpares()));
             case MATCH_INDEXES ->
                 response.setMatchIndexes(Objects.requireNonNull(monitor).onMatchIndexes(request.getMatchIndexes()));
+            case SUSPICION ->
+                response.setSuspicion(Objects.requireNonNull(election).suspicion());
             case RPC_NOT_SET -> {
                 // An RPC of a later version gets no result.
             }

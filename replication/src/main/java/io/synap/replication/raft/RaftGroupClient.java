@@ -82,6 +82,7 @@ public final class RaftGroupClient {
 
     private final @Nullable Tls tls;
     private final TlsFailureLogger tlsFailures = new TlsFailureLogger();
+    private final RaftClientPool pool = new RaftClientPool();
     private volatile RaftGroup raft;
 
     public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
@@ -118,6 +119,10 @@ public final class RaftGroupClient {
     /** The voters of a new cluster. Further members become spares. */
     List<ClusterMember> initialVoters() {
         return members().stream().limit(VoterPromotion.VOTERS_MAX).toList();
+    }
+
+    RaftClientPool pool() {
+        return pool;
     }
 
     RaftGroup raft() {
@@ -279,7 +284,7 @@ public final class RaftGroupClient {
 
     static MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
         // A member that has just started responds to these too, although it has no commit index yet.
-        long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() ? -1 : 0;
+        long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() || request.hasSuspicion() ? -1 : 0;
         MembershipRpcCodec.RpcChannel channel = content -> {
             RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
             if (!reply.isSuccess()) {
@@ -445,8 +450,10 @@ public final class RaftGroupClient {
     }
 
     private <T> T call(String name, TimeDuration timeout, ClientRpc<T> query) throws IOException {
-        try (RaftClient client = client(name, timeout)) {
-            T response = query.call(client);
+        try {
+            // The timeout is a property of the client.
+            RaftClientPool clients = timeout.equals(REPLY_TIME_MAX) ? pool : new RaftClientPool();
+            T response = clients.call(raft, member(name).id(), () -> client(name, timeout), query);
             tlsFailures.onResponse(name);
             return response;
         } catch (IOException unreachable) {

@@ -13,10 +13,12 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -71,6 +73,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     private final AtomicLong calls = new AtomicLong();
     private final MembershipMonitor monitor;
+    private final EarlyElection election;
     private @Nullable ClusterJoiner joiner;
 
     private RaftNode(
@@ -78,12 +81,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             RaftGroupClient group,
             RaftStateMachine stateMachine,
             RaftServer server,
-            MembershipMonitor monitor) {
+            MembershipMonitor monitor,
+            EarlyElection election) {
         this.stateMachine = stateMachine;
         this.log = log;
         this.group = group;
         this.server = server;
         this.monitor = monitor;
+        this.election = election;
     }
 
     /**
@@ -120,8 +125,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
         RaftStateMachine stateMachine = new RaftStateMachine(
                 group, log, data.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
-        RaftServer.Builder builder = builder(
-                        group, self, host, directory, stateMachine, new RaftTermGuard(log::stepDown))
+        RaftTermGuard guard = new RaftTermGuard(log::stepDown);
+        EarlyElection election = new EarlyElection(group, guard, System::nanoTime);
+        RaftServer.Builder builder = builder(group, self, host, directory, stateMachine, guard, election)
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
         long last = -1;
         if (id != null) {
@@ -136,20 +142,10 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
-        rpcHandler.setMonitor(monitor);
-        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor);
-        try {
-            if (id != null) {
-                monitor.ensureNotRolledBack(last);
-            }
-            server.start();
-            if (id != null && initial == State.RECOVERING) {
-                started.loadConfiguration(id, self, roleListener);
-            }
-        } catch (IOException | RuntimeException failed) {
-            server.close();
-            throw failed;
-        }
+        rpcHandler.attach(monitor, election);
+        guard.setListeners(election, monitor);
+        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor, election);
+        started.startServer(id, last, initial, self, roleListener);
         monitor.start(id != null || alone);
         if (initial == State.RECOVERING) {
             membership.resume();
@@ -157,6 +153,25 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             started.join(self, membership, memberStatus.apply(null), promotion, roleListener, data);
         }
         return started;
+    }
+
+    private void startServer(
+            @Nullable RaftGroupId id, long lastIndex, State initial, ClusterMember self, RoleListener roleListener)
+            throws IOException {
+        try {
+            if (id != null) {
+                monitor.ensureNotRolledBack(lastIndex);
+            }
+            server.start();
+            if (id != null && initial == State.RECOVERING) {
+                loadConfiguration(id, self, roleListener);
+            }
+        } catch (IOException | RuntimeException failed) {
+            server.close();
+            throw failed;
+        }
+        group.pool().open();
+        election.start();
     }
 
     /** Ratis would end the whole process if it cannot listen. */
@@ -178,11 +193,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             String host,
             Path directory,
             RaftStateMachine stateMachine,
-            RaftTermGuard guard) {
+            RaftTermGuard guard,
+            EarlyElection election) {
         Parameters parameters = group.parameters();
         parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
         GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters, (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine)));
+                parameters,
+                (services, _) -> services.intercept(new DurableRaftReplyInterceptor(stateMachine))
+                        .intercept(new AppendStreamInterceptor(election::onStreamClosed)));
         return RaftServer.newBuilder()
                 .setStateMachine(stateMachine)
                 .setServerId(self.id())
@@ -337,6 +355,21 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
+    /** Allows elections before the election timeout while this holds. All members must call {@link #awaitFormerLease} by then. */
+    public void enableEarlyElections(BooleanSupplier condition) {
+        election.enableWhen(condition);
+    }
+
+    /** The elections that this member has started because a majority suspected the leader. */
+    public long earlyElections() {
+        return election.started();
+    }
+
+    /** Waits until no earlier leader can have a read lease, at most 550 ms. The leader of a term must call this before it serves. */
+    public void awaitFormerLease(long term) throws InterruptedException {
+        Thread.sleep(Duration.ofNanos(election.lease().remainingNanos(term)));
+    }
+
     /** This member's local view of the cluster. It does not block. */
     public ClusterStatus status() throws IOException {
         return ClusterStatus.of(List.of(server.getGroupInfo(
@@ -409,8 +442,10 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         if (started != null) {
             started.close();
         }
+        election.close();
         monitor.close();
         server.close();
+        group.pool().close();
         LOG.debug("left the cluster");
     }
 }

@@ -5,6 +5,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -16,9 +17,11 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -35,6 +38,17 @@ import org.jspecify.annotations.Nullable;
  * itself starts no candidacy during an append.
  */
 final class RaftTermGuard {
+    /** Sees the RPCs of other members before Ratis does, outside the lock. An exception fails the RPC. */
+    interface Listener {
+        void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException;
+
+        /** False rejects the vote or pre-vote. */
+        boolean allowsVote(RequestVoteRequestProto request) throws IOException;
+
+        /** The leader of this term asks this member to take over. */
+        default void beforeTransfer(long term) {}
+    }
+
     @FunctionalInterface
     private interface Rpc<T> {
         T call() throws IOException;
@@ -47,6 +61,7 @@ final class RaftTermGuard {
 
     private final ReentrantLock lock = new ReentrantLock(true);
     private final Consumer<Throwable> restart;
+    private volatile List<Listener> listeners = List.of();
 
     /** Completes when all appends so far are on disk or have failed. Guarded by the lock. */
     private CompletableFuture<?> appended = CompletableFuture.completedFuture(true);
@@ -62,18 +77,35 @@ final class RaftTermGuard {
         this.restart = restart;
     }
 
+    /** Called before the Raft server starts. */
+    void setListeners(Listener... all) {
+        listeners = List.of(all);
+    }
+
     /** The server as the transport must call it. */
     RaftServer around(RaftServer server) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
             case "appendEntriesAsync" -> append(server, (AppendEntriesRequestProto) arguments[0]);
             case "requestVote" -> vote(server, (RequestVoteRequestProto) arguments[0]);
             case "installSnapshot" -> installSnapshot(server, (InstallSnapshotRequestProto) arguments[0]);
-            case "startLeaderElection" ->
-                locked(() -> server.startLeaderElection((StartLeaderElectionRequestProto) arguments[0]));
+            case "startLeaderElection" -> takeOver(server, (StartLeaderElectionRequestProto) arguments[0]);
             default -> delegate(server, method, arguments);
         };
         return (RaftServer)
                 Proxy.newProxyInstance(RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, handler);
+    }
+
+    private StartLeaderElectionReplyProto takeOver(RaftServer server, StartLeaderElectionRequestProto request)
+            throws IOException {
+        listeners.forEach(
+                each -> each.beforeTransfer(request.getLeaderLastEntry().getTerm()));
+        return startElection(server, request);
+    }
+
+    /** Makes this member a candidate, without a pre-vote. */
+    StartLeaderElectionReplyProto startElection(RaftServer server, StartLeaderElectionRequestProto request)
+            throws IOException {
+        return locked(() -> server.startLeaderElection(request));
     }
 
     private static Object delegate(RaftServer server, Method method, Object[] arguments) throws Throwable {
@@ -88,6 +120,9 @@ final class RaftTermGuard {
             throws IOException {
         // This waits for a group that is being added. Ratis would append later, on another thread.
         RaftServer.Division member = division(server, request.getServerRequest());
+        for (Listener each : listeners) {
+            each.beforeAppend(member, request);
+        }
         long term = request.getLeaderTerm();
         if (request.getEntriesCount() == 0
                 && member.getInfo().getLifeCycleState().isRunning()
@@ -125,16 +160,32 @@ final class RaftTermGuard {
     }
 
     private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
+        RaftServer.Division member = division(server, request.getServerRequest());
+        for (Listener each : listeners) {
+            if (!each.allowsVote(request)) {
+                return rejection(member, request.getServerRequest());
+            }
+        }
         Rpc<RequestVoteReplyProto> vote = () -> server.requestVote(request);
         if (request.getPreVote()) {
             return locked(vote);
         }
-        RaftServer.Division member = division(server, request.getServerRequest());
         return locked(() -> endingCandidacy(
                 member,
                 request.getCandidateTerm(),
                 vote,
                 reply -> reply.getServerReply().getSuccess() || member.getInfo().isFollower()));
+    }
+
+    private static RequestVoteReplyProto rejection(RaftServer.Division member, RaftRpcRequestProto request) {
+        return RequestVoteReplyProto.newBuilder()
+                .setTerm(member.getInfo().getCurrentTerm())
+                .setServerReply(RaftRpcReplyProto.newBuilder()
+                        .setRequestorId(request.getRequestorId())
+                        .setReplyId(request.getReplyId())
+                        .setRaftGroupId(request.getRaftGroupId())
+                        .setCallId(request.getCallId()))
+                .build();
     }
 
     private InstallSnapshotReplyProto installSnapshot(RaftServer server, InstallSnapshotRequestProto request)

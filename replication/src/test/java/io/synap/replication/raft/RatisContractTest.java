@@ -193,6 +193,25 @@ final class RatisContractTest {
         assertThat(member.info().getCurrentTerm()).isOne();
     }
 
+    @Test
+    void aForcedElectionRaisesTheTermAtOnceAndOnlyOnce() throws Exception {
+        StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(member.header(LEADER))
+                .setLeaderLastEntry(FIRST.toProto())
+                .build();
+
+        assertThat(member.ratis.startLeaderElection(request).getServerReply().getSuccess())
+                .isTrue();
+
+        assertThat(member.info().getCurrentTerm()).isEqualTo(2);
+        assertThat(member.ratis.appendEntries(member.append(LEADER, 1, FIRST)).getResult())
+                .isEqualTo(AppendResult.NOT_LEADER);
+        member.ratis.appendEntries(member.append(LEADER, 3, FIRST));
+        assertThat(member.ratis.startLeaderElection(request).getServerReply().getSuccess())
+                .isFalse();
+        assertThat(member.info().getCurrentTerm()).isEqualTo(3);
+    }
+
     /** The transport never calls the blocking form of the append, and a read index changes nothing. */
     @Test
     void membersHaveNoFurtherRpcs() {

@@ -1,15 +1,20 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
@@ -27,14 +32,23 @@ final class ScriptedFollower extends BaseStateMachine {
     static final int LEADER = 1;
     static final int RIVAL = 2;
 
-    final RaftGroupId id = RaftGroupId.randomId();
+    final RaftGroupId id;
     final RaftServer ratis;
     final RaftServer guarded;
+
+    /** Not started. */
+    final EarlyElection election;
+
+    /** The clock of the election. */
+    final AtomicLong nanos = new AtomicLong();
+
+    /** How often another member has asked whether this one suspects the leader. */
+    final AtomicInteger asked = new AtomicInteger();
 
     /** A flush or a truncation ends only when this is complete. */
     volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
 
-    private final List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
+    private final List<ClusterMember> members;
 
     ScriptedFollower(Path directory) throws IOException {
         this(directory, false);
@@ -42,6 +56,14 @@ final class ScriptedFollower extends BaseStateMachine {
 
     /** Without an election timeout, it stays a follower however long the test takes. */
     ScriptedFollower(Path directory, boolean electionTimeout) throws IOException {
+        this(directory, electionTimeout, RaftGroupId.randomId(), InProcessRaftMember.threeOnFreePorts());
+    }
+
+    /** @param members this one, the leader and the rival */
+    ScriptedFollower(Path directory, boolean electionTimeout, RaftGroupId id, List<ClusterMember> members)
+            throws IOException {
+        this.id = id;
+        this.members = members;
         RaftProperties properties = RatisProperties.of(directory, "127.0.0.1", members.getFirst());
         if (!electionTimeout) {
             properties.set(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, "1h");
@@ -52,6 +74,12 @@ final class ScriptedFollower extends BaseStateMachine {
         RaftTermGuard guard = new RaftTermGuard(_ -> {});
         Parameters parameters = new Parameters();
         parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
+        RaftGroupClient group = new RaftGroupClient(members, null);
+        group.setClusterId(id);
+        election = new EarlyElection(group, guard, nanos::get);
+        guard.setListeners(election);
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters, (services, _) -> services.intercept(new AppendStreamInterceptor(election::onStreamClosed)));
         ratis = RaftServer.newBuilder()
                 .setServerId(members.getFirst().id())
                 .setGroup(RaftGroup.valueOf(id, RaftGroupClient.peers(members)))
@@ -119,7 +147,17 @@ final class ScriptedFollower extends BaseStateMachine {
         return disk;
     }
 
+    @Override
+    public CompletableFuture<Message> queryStale(Message request, long indexMin) {
+        MemberResponse response =
+                MemberResponse.newBuilder().setSuspicion(election.suspicion()).build();
+        asked.incrementAndGet();
+        return MembershipRpcCodec.serve(request.getContent(), _ -> CompletableFuture.completedFuture(response))
+                .thenApply(Message::valueOf);
+    }
+
     void stop() throws IOException {
+        election.close();
         disk.complete(null);
         ratis.close();
     }

@@ -7,7 +7,6 @@ import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -121,17 +120,18 @@ class ClusterLostFolderTest {
     }
 
     @Test
-    void aRollbackIsDetectedAfterTheFirstRpcHasTimedOut() throws Exception {
+    void aRollbackIsDetectedIfNoMemberAnswersAtTheStart() throws Exception {
         members.get(complete).kill();
         putBack();
         members.start(behind);
         members.get(behind).pause();
-        CompletableFuture<Void> start = CompletableFuture.runAsync(
-                () -> members.start(forgetful, "logging.levels={io.synap.replication.raft.MembershipMonitor: debug}"));
-        Eventually.until(() -> start.isDone() || members.get(forgetful).log().contains("rollback check; retrying"));
+        members.start(forgetful);
         members.get(behind).resume();
 
-        assertThatThrownBy(start::join).hasMessageContaining(ROLLED_BACK);
+        members.awaitLog(forgetful, ROLLED_BACK);
+        members.start(complete);
+        members.write("b", "2");
+        assertNothingIsLost();
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
@@ -141,6 +142,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 node::replay,
                 new RoleHandler(),
                 this::memberStatus);
+        raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
         // The time of this member is the leader's once that has said where it is. It sends a check every second.
         leadership.setLeaderContactCheck(() -> leadership.leader() != null
                 && node.time().now() - log.time() < LeaderTracker.AGE_MILLIS_MAX
@@ -236,6 +238,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         return leaderChanges.sum();
     }
 
+    long earlyElections() {
+        RaftNode open = raftNode;
+        return open == null ? 0 : open.earlyElections();
+    }
+
     /** The divergence reports to this leader, counted by member. */
     public Map<String, Long> divergenceReports() {
         return divergenceDetector.reports();
@@ -316,6 +323,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (open != null && divergenceDetector.hasDiverged()) {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
         } else if (open != null && node.role() == ReplicationRole.REPLICA) {
+            try {
+                open.awaitFormerLease(term);
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                return;
+            }
             LOG.info("this server leads the cluster, in term {}", term);
             log.becomeLeader(term, open);
             // Others can only join when something was committed.

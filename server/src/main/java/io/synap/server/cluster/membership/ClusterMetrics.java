@@ -51,6 +51,10 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
                 "cluster_leader_changes_total",
                 "How often this member was told of another leader.",
                 points -> points.add(membership.leaderChanges()));
+        families.counter(
+                "cluster_early_elections_total",
+                "Elections that this member has started because a majority suspected the leader.",
+                points -> points.add(membership.earlyElections()));
         families.gauge(
                 "cluster_clock_ahead_seconds",
                 "How far the clock of this member is ahead of that of the cluster.",

@@ -1,0 +1,151 @@
+package io.synap.replication.raft;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static io.synap.replication.raft.ScriptedFollower.LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.util.JavaUtils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two real followers without an election timeout. The test sets their clocks and plays the leader, whose port refuses connections. */
+@Tag("ci")
+@Timeout(120)
+final class EarlyElectionTest {
+    private static final TermIndex FIRST = TermIndex.valueOf(1, 0);
+    private static final byte[] ENTRY = {1};
+    private static final int ROUNDS = 5;
+
+    private ScriptedFollower first;
+    private ScriptedFollower last;
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws Exception {
+        List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
+        RaftGroupId id = RaftGroupId.randomId();
+        first = new ScriptedFollower(folder.resolve("first"), false, id, members);
+        last = new ScriptedFollower(folder.resolve("last"), false, id, members.reversed());
+        for (ScriptedFollower each : List.of(first, last)) {
+            // The wait after the start is over.
+            each.nanos.set(FormerLeaderLease.WAIT_NANOS);
+            each.guarded.appendEntriesAsync(each.append(LEADER, 1, null, ENTRY)).get();
+            each.election.enableWhen(() -> true);
+            each.election.start();
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        CompletableFuture<Void> other =
+                CompletableFuture.runAsync(() -> JavaUtils.runAsUnchecked(first::stop), Thread::startVirtualThread);
+        last.stop();
+        other.join();
+    }
+
+    /** Sends a heartbeat, and closes the connection. */
+    private static void breakStream(ScriptedFollower member) throws Exception {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1",
+                        member.ratis.getServerRpc().getInetSocketAddress().getPort())
+                .usePlaintext()
+                .build();
+        try {
+            var stream =
+                    RaftServerProtocolServiceGrpc.newBlockingV2Stub(channel).appendEntries();
+            stream.write(member.append(LEADER, 1, FIRST));
+            stream.read();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private void assertElected(ScriptedFollower winner) throws IOException {
+        awaitTrue(winner.info()::isLeaderReady);
+        assertThat(winner.info().getCurrentTerm()).isEqualTo(2);
+        assertThat((winner == first ? last : first).election.started()).isZero();
+    }
+
+    private void assertNoElectionDuring(AtomicInteger rounds) throws IOException {
+        int end = rounds.get() + ROUNDS;
+        awaitTrue(() -> rounds.get() > end || first.election.started() > 0);
+        assertThat(first.info().getCurrentTerm()).isOne();
+    }
+
+    /** Behind a firewall that rejects the members, the leader still serves reads. */
+    @Test
+    void refusedConnectionsElectALeaderThatWaitsForTheLease() throws Exception {
+        AtomicInteger checks = new AtomicInteger();
+        first.election.enableWhen(() -> checks.incrementAndGet() < 0);
+        breakStream(last);
+        awaitTrue(() -> last.election.suspicion().getSuspects());
+        breakStream(first);
+        assertNoElectionDuring(checks);
+
+        first.election.enableWhen(() -> true);
+
+        assertElected(first);
+        assertThat(first.election.lease().remainingNanos(2)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
+        assertThat(last.election.lease().remainingNanos(3))
+                .as("a rival that wins")
+                .isEqualTo(FormerLeaderLease.WAIT_NANOS);
+    }
+
+    @Test
+    void silenceElectsTheNewestLog() throws Exception {
+        last.guarded.appendEntriesAsync(last.append(LEADER, 1, FIRST, ENTRY)).get();
+
+        awaitTrue(() -> {
+            List.of(first, last).forEach(each -> each.nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)));
+            return first.election.started() + last.election.started() > 0;
+        });
+
+        assertElected(last);
+        assertThat(last.election.lease().remainingNanos(2)).isZero();
+    }
+
+    @Test
+    void aBrokenLinkAndAPausedFollowerDoNotDeposeTheLeader() throws Exception {
+        last.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+        breakStream(first);
+        awaitTrue(() -> first.election.suspicion().getSuspects());
+
+        assertNoElectionDuring(last.asked);
+        RequestVoteRequestProto preVote =
+                last.vote(1, FIRST).toBuilder().setPreVote(true).build();
+        assertThat(last.election.allowsVote(preVote)).isFalse();
+        assertThat(last.election.allowsVote(preVote.toBuilder()
+                        .setServerRequest(last.header(LEADER))
+                        .build()))
+                .as("a leader that has stepped down")
+                .isTrue();
+    }
+
+    @Test
+    void onlyTheTermAfterATransferSkipsTheLease() throws Exception {
+        last.guarded.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(last.header(LEADER))
+                .setLeaderLastEntry(FIRST.toProto())
+                .build());
+
+        assertElected(last);
+        assertThat(last.election.lease().remainingNanos(2)).isZero();
+        assertThat(last.election.lease().remainingNanos(3)).isEqualTo(FormerLeaderLease.WAIT_NANOS);
+    }
+}
