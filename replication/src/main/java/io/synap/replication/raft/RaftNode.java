@@ -30,6 +30,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupInfoRequest;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -417,12 +418,14 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
         try {
-            var _ = server.submitClientRequestAsync(request).whenComplete((reply, failure) -> {
+            // The server's own method would hand the request to a pool thread, and wait for it.
+            var division = (RaftClientAsynchronousProtocol) server.getDivision(request.getRaftGroupId());
+            var _ = division.submitClientRequestAsync(request).whenComplete((reply, failure) -> {
                 if (sender.equals(client)) {
                     onProposalReply(reply, failure);
                 }
             });
-        } catch (IOException refused) {
+        } catch (IOException | RuntimeException refused) {
             log.stepDown(refused);
         }
     }
