@@ -7,7 +7,7 @@ import static io.synap.protocol.command.Field.string;
 
 /** The fields that mean the same in the commands of all families. Immutable. */
 public final class CommonCommandFields {
-    public static final Field SUCCESS = flag("success", "Whether it was done.");
+    public static final Field SUCCESS = flag("success", "Whether it succeeded.");
     public static final Field CODE = field("code", JsonType.ERROR_CODE, "The stable name of the error.");
     public static final Field ERROR = string("error", "The reason, as a sentence.");
     public static final Field MESSAGE = string("message", "What has happened, as a sentence.");
@@ -24,13 +24,13 @@ public final class CommonCommandFields {
             integer("credit", "How many events the server may send.").range(0, Integer.MAX_VALUE);
 
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
-    public static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")
+    public static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
     public static final Field CURSOR = string("cursor", "The cursor of the previous page.");
     public static final FieldSchema PAGING = FieldSchema.optional(LIMIT, CURSOR);
 
     public static final Field COUNT = integer("count", "The number of items.");
-    public static final Field PAGE_LIMIT = integer("limit", "The most items of this page.");
+    public static final Field PAGE_LIMIT = integer("limit", "The maximum number of items of this page.");
     public static final Field NEXT_CURSOR =
             CURSOR.about("The cursor for the next page; null on the last one.").orNull();
     private static final Field TOTAL = integer("total", "The number of items on all pages.");

@@ -44,10 +44,10 @@ final class HashRespMappings {
 
     private static final Argument FIELD = RespArgumentType.VALUE.named("field", "The field.");
     private static final Argument FIELDS = RespArgumentType.VALUES.named("fields", "The fields.");
-    private static final Argument NX = RespArgumentType.FLAG.named("nx", "Only fields without a deadline.");
-    private static final Argument XX = RespArgumentType.FLAG.named("xx", "Only fields with a deadline.");
-    private static final Argument GT = RespArgumentType.FLAG.named("gt", "Only if the deadline becomes later.");
-    private static final Argument LT = RespArgumentType.FLAG.named("lt", "Only if the deadline becomes earlier.");
+    private static final Argument NX = RespArgumentType.FLAG.named("nx", "Only fields without a TTL.");
+    private static final Argument XX = RespArgumentType.FLAG.named("xx", "Only fields with a TTL.");
+    private static final Argument GT = RespArgumentType.FLAG.named("gt", "Only if the expiry becomes later.");
+    private static final Argument LT = RespArgumentType.FLAG.named("lt", "Only if the expiry becomes earlier.");
 
     private static final Result CREATED = RespReplyConversion.FLAG.named("created", "Whether it did not exist before.");
     private static final Result BARE_LIST =
@@ -60,15 +60,15 @@ final class HashRespMappings {
             "For each field: 1 if it was done, 0 if a condition has prevented it, 2 if it was removed, -2 if it is"
                     + " absent.");
     private static final Result FIELD_TTLS = RespReplyConversion.VALUES.named(
-            "results", arrayOf(INTEGER), "For each field its time to live: -1 if it has none, -2 if it is absent.");
+            "results", arrayOf(INTEGER), "For each field its TTL: -1 if it has none, -2 if it is absent.");
     private static final Argument ENTRIES = RespArgumentType.PAIRS.named(
             "fields", "The values by their fields, or a list of objects with field and value.");
     private static final Argument INTEGER_INCREMENT =
             RespArgumentType.INTEGER.named("increment", "The number to add; 1 if it is absent.");
     private static final Argument TTL =
-            RespArgumentType.INTEGER.named("ttl", "The time to live of the fields, in seconds.");
+            RespArgumentType.INTEGER.named("ttl", "The TTL of the fields, in seconds.");
     private static final Argument TTL_MS =
-            RespArgumentType.INTEGER.named("ttl_ms", "The time to live of the fields, in milliseconds.");
+            RespArgumentType.INTEGER.named("ttl_ms", "The TTL of the fields, in milliseconds.");
     private static final Argument EXPIRE_AT =
             RespArgumentType.INTEGER.named("expire_at", "The time of expiry, in seconds since 1970.");
     private static final Argument EXPIRE_AT_MS = RespArgumentType.INTEGER.named("expire_at_ms", "The time of expiry.");
@@ -148,7 +148,7 @@ final class HashRespMappings {
                     .answers(RespReplyConversion.VALUES.named(
                             "results",
                             arrayOf(INTEGER),
-                            "For each field: 1 if it was done, -1 if it had no deadline, -2 if it is absent.")),
+                            "For each field: 1 if it was done, -1 if it had no TTL, -2 if it is absent.")),
             mapping("hash.ttl", "HTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
                     .answers(FIELD_TTLS),
             mapping("hash.pttl", "HPTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)

@@ -77,7 +77,7 @@ public record RespCommandMapping(
             }
             if (type == RespArgumentType.VALUE && name().equals("value")) {
                 return FieldSchema.optional(
-                        all, Field.string("value_base64", "The value as base64, in place of value."));
+                        all, Field.string("value_base64", "The value as base64, instead of value."));
             }
             return type == RespArgumentType.SCORED
                     ? FieldSchema.optional(all, Field.array("scores", JsonType.ANY, "The score of each member."))

@@ -44,7 +44,7 @@ public final class AlertRuleDescriptors {
     public static final Field WINDOW_MS = integer("window_ms", "How far the condition looks back.");
     public static final Field THRESHOLD = number(
             "threshold",
-            "A rate fires above it; the other types compare each group with it. For the server's own figures, 0 stands"
+            "A rate fires above it; the other types compare each group with it. For the server's own statistics, 0 stands"
                     + " for the threshold in its settings.");
     public static final Field SENSITIVITY = string("sensitivity", "For anomaly: low, medium or high.");
     public static final Field QUERY = string("query", "For query: a metric query in LogQL.");
@@ -113,7 +113,7 @@ public final class AlertRuleDescriptors {
             STATE,
             FIRING,
             integer("pending", "The number of alerts that wait for the end of for_ms."),
-            integer("groups_max", "The most groups that the rule keeps apart."),
+            integer("groups_max", "The maximum number of groups that the rule keeps apart."),
             GROUPS_OMITTED,
             optional(
                     integer("last_evaluation_ms", "The time of its last evaluation."),
@@ -189,7 +189,7 @@ public final class AlertRuleDescriptors {
                     CHANNELS,
                     flag(
                             "partial",
-                            "Whether records were left out, because the time was up or they are not processed yet."))
+                            "Whether records were omitted, because the time was up or they are not processed yet."))
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/dry-run"));
     public static final CommandSpec LIST_ALERTS = ALL.read(
                     "logs.list_alerts", "Lists the alerts that are pending or firing.")

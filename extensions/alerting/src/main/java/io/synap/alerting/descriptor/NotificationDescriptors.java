@@ -34,7 +34,7 @@ public final class NotificationDescriptors {
                     "attempts_max", "After so many failed attempts a notification is a dead letter.")
             .range(1, 100);
     public static final Field BACKOFF_MS = integer(
-                    "backoff_ms", "The pause after the first failed attempt. It doubles up to 10 minutes.")
+                    "backoff_ms", "The backoff after the first failed attempt. It doubles up to 10 minutes.")
             .range(100, 600_000);
     public static final Field MATCHERS = map(
             "matchers",
@@ -129,7 +129,7 @@ public final class NotificationDescriptors {
             .answers(LogCommandFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
-                    "logs.redrive_notifications", "Sends the dead letters of a channel again.")
+                    "logs.redrive_notifications", "Redrives the dead letters of a channel.")
             .takes(ID, optional(MESSAGE_IDS))
             .answers(LogCommandFields.ENTRY_COUNT)
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));

@@ -30,7 +30,7 @@ import io.synap.protocol.command.PermissionDomain;
 public final class HttpReplayDescriptors {
     public static final Field ID = string("id", "The id of the snapshot.");
     private static final Field REPLAY_METHOD = string("method", "The method of the request.");
-    private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is cut.");
+    private static final Field TRUNCATED = flag("truncated", "Whether one of the bodies is truncated.");
     public static final Field METHOD = string("method", "Such as POST or POST,PUT; empty for all.");
     public static final Field REPLAY_PATH = string("path", "A pattern: * is a part of a segment, and ** any text.");
     public static final Field STATUS =
@@ -52,7 +52,7 @@ public final class HttpReplayDescriptors {
             string("body_encoding", "How a body that is a string is written.").oneOf("text", "base64");
     public static final Field REDACTED = string(
                     "redacted",
-                    "What to do with placeholders. The default is refuse; omit leaves out headers and parameters.")
+                    "What to do with placeholders. The default is refuse; omit omits headers and parameters.")
             .oneOf("refuse", "omit", "send");
     public static final Field IGNORE =
             array("ignore", STRING, "Up to 50 paths in JSON that are not compared, such as /items/*/updated_at.");
@@ -91,7 +91,7 @@ public final class HttpReplayDescriptors {
             flag(
                     "same_structure",
                     "Whether the status, the media type, and the paths in JSON with their types are the same. False if"
-                            + " a body is cut."),
+                            + " a body is truncated."),
             flag("same_values", "Whether the bodies were compared, and no value has changed."),
             map("status", JsonType.INTEGER, "The status, as recorded and as replayed."),
             map("content_type", STRING, "The media type, as recorded and as replayed."),
@@ -123,7 +123,7 @@ public final class HttpReplayDescriptors {
             map("response_headers", STRING, "With names in lower case."),
             string("response_body", "The body as text, decompressed."),
             flag("response_body_truncated", "Whether the real body was longer."),
-            flag("response_body_binary", "Whether the body is left out, because it is no text."),
+            flag("response_body_binary", "Whether the body is omitted, because it is no text."),
             array(
                     "redacted",
                     STRING,
@@ -190,7 +190,7 @@ public final class HttpReplayDescriptors {
                     map("headers", STRING, "With names in lower case."),
                     string("body", "The body as text, decompressed."),
                     flag("body_truncated", "Whether the real body was longer."),
-                    flag("body_binary", "Whether the body is left out, because it is no text."),
+                    flag("body_binary", "Whether the body is omitted, because it is no text."),
                     RESPONSE)
             .at(CommandRoute.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
@@ -225,7 +225,7 @@ public final class HttpReplayDescriptors {
                     array(
                             "omitted",
                             STRING,
-                            "The headers and parameters that were left out because of their placeholders."),
+                            "The headers and parameters that were omitted because of their placeholders."),
                     field("comparison", RESPONSE_COMPARISON_TYPE, "How the response differs from the recorded one."))
             .at(CommandRoute.post("/api/v1/replay/{id}/replay"));
     public static final CommandSpec GET_SETTINGS = SCOPED.read(

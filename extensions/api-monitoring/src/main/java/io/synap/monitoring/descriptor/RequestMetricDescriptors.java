@@ -79,7 +79,7 @@ public final class RequestMetricDescriptors {
             integer("late", "Records that were received after the grace time."),
             integer("future", "Records whose time was more than a minute after their receipt."),
             integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged."),
-            integer("lag_ms", "For how long the oldest record that is not folded has waited."));
+            integer("lag_ms", "For how long the oldest record that is not aggregated has waited."));
     private static final FieldSchema RANGE = FieldSchema.of(METRIC_PROJECT, START_DATE, END_DATE);
     private static final FieldSchema METRIC_SUMS_TYPE = type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, FIGURES);
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
@@ -106,11 +106,11 @@ public final class RequestMetricDescriptors {
             SEARCH,
             ExtensionCommandFields.ORDER_BY,
             ExtensionCommandFields.ORDER,
-            ExtensionCommandFields.LIMIT.about("The most items of a page."),
+            ExtensionCommandFields.LIMIT.about("The maximum number of items per page."),
             ExtensionCommandFields.OFFSET,
             ExtensionCommandFields.CURSOR,
             ExtensionDescriptorFactory.FILTER_OPERATORS);
-    private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The figures of each endpoint.");
+    private static final Field DATA = array("data", METRIC_WINDOW_TYPE, "The statistics of each endpoint.");
     private static final Field METRIC_METADATA = field("metadata", METRIC_PAGE_TYPE, "The position of this page.");
     public static final FieldSchema WINDOW_QUERY = FieldSchema.of(
                     optional(METRIC_PROJECT), ENDPOINT_FILTERS, optional(SEARCH))

@@ -31,7 +31,7 @@ public final class RequestRecordDescriptors {
     public static final Field FROM =
             string("from", "Only requests from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
     public static final Field TO = string("to", "Only requests before this time.");
-    static final Field LIMIT = integer("limit", "The most items of a page. The server can return fewer.")
+    static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
 
     private static final FieldSchema REQUEST_PLACE_TYPE = type(
@@ -41,7 +41,7 @@ public final class RequestRecordDescriptors {
             string("city", "As the source names it.").orNull(),
             number("lat", "In degrees.").orNull(),
             number("lon", "In degrees.").orNull(),
-            string("source", "What has told the place.").oneOf("platform", "header", "ip", "none"));
+            string("source", "The source of the location.").oneOf("platform", "header", "ip", "none"));
     static final FieldSchema REQUEST_OUTCOME = FieldSchema.of(
             string("path", "Its path, without the query."),
             STATUS,

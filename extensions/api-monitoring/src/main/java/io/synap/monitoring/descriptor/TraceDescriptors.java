@@ -27,7 +27,7 @@ public final class TraceDescriptors {
             string("from", "Only nodes from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
     public static final Field TO = string("to", "Only nodes before this time.");
     public static final Field LIMIT =
-            integer("limit", "The most nodes of each kind; 200 by default.").range(1, 1000);
+            integer("limit", "The maximum number of nodes of each kind; 200 by default.").range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
                     "timeout_ms", "The time for each search in a source; 2,000 by default.")
             .range(1, 30_000);
@@ -83,7 +83,7 @@ public final class TraceDescriptors {
                     array("ids", STRING, "All ids that were searched for."),
                     integer("count", "The number of all nodes."),
                     array("nodes", TRACE_NODE_TYPE, "The nodes without a parent, in order of time."),
-                    array("incomplete", TRACE_GAP_TYPE, "What was cut short."))
+                    array("incomplete", TRACE_GAP_TYPE, "What was truncated."))
             .at(get("/api/v1/trace/{correlation_id}"));
 
     private TraceDescriptors() {}

@@ -27,12 +27,12 @@ public final class JobTypeDescriptors {
     public static final Field ATTEMPTS_MAX = integer("attempts_max", "Failed attempts until a job is a dead letter.")
             .range(1, 100);
     public static final Field BACKOFF_MS = integer(
-                    "backoff_ms", "The pause after the first failed attempt; it doubles.")
+                    "backoff_ms", "The backoff after the first failed attempt; it doubles.")
             .range(10, 3_600_000);
     public static final Field TIMEOUT_MS = integer(
                     "timeout_ms", "The time that a worker or a webhook has for an attempt.")
             .range(100, Duration.ofHours(12));
-    public static final Field CONCURRENCY = integer("concurrency", "The most calls of the webhook at the same time.");
+    public static final Field CONCURRENCY = integer("concurrency", "The maximum number of calls of the webhook at the same time.");
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =
@@ -65,7 +65,7 @@ public final class JobTypeDescriptors {
             .answers(JOB_TYPE_TYPE, optional(SECRET))
             .at(CommandRoute.post("/api/v1/jobs").status(201));
     public static final CommandSpec LIST = ALL.read(
-                    "jobs.list", "Lists the types of jobs with the figures of their queues.")
+                    "jobs.list", "Lists the types of jobs with the statistics of their queues.")
             .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogCommandFields.LIST_OPTIONS)
             .answers(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
             .at(CommandRoute.get("/api/v1/jobs"));

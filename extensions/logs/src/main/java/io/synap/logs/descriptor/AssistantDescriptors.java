@@ -29,16 +29,16 @@ public final class AssistantDescriptors {
                     "ai", "With auto, the rules answer if no model does; with required, that is an error.")
             .oneOf("auto", "required", "off");
     public static final Field BUDGET =
-            integer("budget", "The most tokens of the prompt, up to 32,000; 4,000 by default.");
+            integer("budget", "The maximum number of tokens of the prompt, up to 32,000; 4,000 by default.");
     public static final Field ANSWER_TOKENS = integer(
-                    "answer_tokens", "The most tokens of a model's answer; 2,048 by default.")
+                    "answer_tokens", "The maximum number of tokens of a model's answer; 2,048 by default.")
             .range(1, 8192);
     public static final Field FRESH = flag("fresh", "Whether to ask the model although an answer is cached.");
     public static final Field PREVIEW =
             flag("preview", "Whether to return the prompt instead of an answer. Nothing is sent.");
     public static final Field STREAM = flag(
             "stream",
-            "Whether a route answers with the events text, reset, and done or error. By default the chat does, unless"
+            "Whether a route streams the events text, reset, and done or error. By default the chat does, unless"
                     + " Accept asks for JSON.");
     public static final Field MESSAGE = string("message", "The question.");
 

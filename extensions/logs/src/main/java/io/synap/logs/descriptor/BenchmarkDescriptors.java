@@ -57,7 +57,7 @@ public final class BenchmarkDescriptors {
             DURATION_MS,
             array("results", BENCHMARK_RESULT_TYPE, "The operations that have been measured so far."),
             optional(string("error", "Why the run has failed.")),
-            string("measures", "What the figures include, as sentences."));
+            string("measures", "What the statistics include, as sentences."));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup READING = ExtensionDescriptorFactory.onServer(ALL, RedisCommandFlag.READONLY);

@@ -28,7 +28,7 @@ public final class FileUploadDescriptors {
     static final Field STATUS =
             string("status", "How far the file is.").oneOf("receiving", "processing", "completed", "failed");
     static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
-    public static final Field WAIT = flag("wait", "Answer when the file is mined, or with 202 after 60 seconds.");
+    public static final Field WAIT = flag("wait", "Reply when the file is mined, or with 202 after 60 seconds.");
 
     private static final FieldSchema LOG_FILE_TYPE = type(
             "LogFile",

@@ -47,7 +47,7 @@ public final class KnowledgeDescriptors {
     public static final Field PATTERN_ID = string("pattern_id", "The pattern for which entries are wanted.");
     public static final Field TEXT = string("text", "A message or a question. Its first 4,000 characters count.");
     public static final Field KNOWLEDGE_LIMIT =
-            integer("limit", "The most suggestions; 5 by default.").range(1, 20);
+            integer("limit", "The maximum number of suggestions; 5 by default.").range(1, 20);
     public static final Field AFTER = string("after", "Only entries with a greater id.");
     private static final Field NEXT = string(
             "next", "The value of after for the next page of an export; absent on the last one. An import ignores it.");

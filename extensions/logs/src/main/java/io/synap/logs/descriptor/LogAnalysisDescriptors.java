@@ -49,7 +49,7 @@ public final class LogAnalysisDescriptors {
     public static final Field ROOM =
             string("room", "The room whose events are analysed. The caller must be allowed to read it.");
     public static final Field REFRESH = flag("refresh", "Calculate it also if the same result is stored.");
-    public static final Field WAIT = flag("wait", "Answer when it has ended, or with 202 after 20 seconds.");
+    public static final Field WAIT = flag("wait", "Reply when it has ended, or with 202 after 20 seconds.");
     public static final Field COUNT = flag("count", "Read all analyses, to find the total.");
     public static final Field CANCEL_ONLY = flag("cancel_only", "Leave it as it is if it has ended.");
     public static final Field EARLIER =
@@ -69,7 +69,7 @@ public final class LogAnalysisDescriptors {
             map("classes", JsonType.INTEGER, "The number of records of each class."),
             string("partial", "Why not all records were read; null if they were.")
                     .orNull(),
-            array("limits_reached", JsonType.STRING, "What was left out to bound the memory."));
+            array("limits_reached", JsonType.STRING, "What was omitted to bound the memory."));
     private static final FieldSchema ANALYSIS_QUALITY_TYPE = type(
             "AnalysisQuality",
             number("score", "The completion times the mean of accuracy and confidence; 0 without records."),
@@ -137,9 +137,9 @@ public final class LogAnalysisDescriptors {
     private static final FieldSchema KEPT_ANALYSES_TYPE = type(
             "KeptAnalyses",
             ENTRY_COUNT,
-            integer("count_max", "The most analyses of a project."),
+            integer("count_max", "The maximum number of analyses per project."),
             LogCommandFields.BYTES,
-            integer("bytes_max", "The most bytes of a project's analyses."));
+            integer("bytes_max", "The maximum number of bytes of a project's analyses."));
     private static final FieldSchema ANALYSIS_PAGE_TYPE = type(
             "AnalysisPage",
             LogCommandFields.PAGE_POSITION,

@@ -33,7 +33,7 @@ public final class LogCommandFields {
     public static final Field NAME = string("name", "Its name.");
     public static final Field CREATED_MS = integer("created_ms", "The time of its creation.");
     public static final Field UPDATED_MS = integer("updated_ms", "The time of its last change.");
-    static final Field DELETED_MS = integer("deleted_ms", "When it was deleted softly.");
+    static final Field DELETED_MS = integer("deleted_ms", "When it was soft-deleted.");
     static final Field BYTES = integer("bytes", "The size in bytes.");
     public static final Field SOURCE =
             string("source", "The id of the source or the file under which the lines are counted.");
@@ -60,7 +60,7 @@ public final class LogCommandFields {
     static final Field TRACE_ID = string("trace_id", "As the entry names it.").orNull();
     static final Field SPAN_ID = string("span_id", "As the entry names it.").orNull();
     static final Field FORMAT = string("format", "The format in which it was parsed.");
-    public static final Field DELETED = flag("deleted", "List those that are deleted softly.");
+    public static final Field DELETED = flag("deleted", "List those that are soft-deleted.");
     public static final Field ERROR = field("error", JsonType.NULL, "Always null.");
     public static final Field HARD = flag("hard", "Remove it with its data, instead of hiding it.");
     public static final Field WAS_DELETED = flag("deleted", "Whether it was deleted.");
@@ -75,7 +75,7 @@ public final class LogCommandFields {
             string("matched", "The words that have matched."),
             number("weight", "How much it counts."));
     public static final FieldSchema PAGE_POSITION = FieldSchema.of(
-            integer("limit", "The most items of this page."),
+            integer("limit", "The maximum number of items of this page."),
             OFFSET,
             integer("total", "The number of items on all pages; null if not all were read.")
                     .orNull(),
@@ -87,7 +87,7 @@ public final class LogCommandFields {
             optional(
                     flag("timed_out", "Whether the search has stopped after 2 seconds. The cursor continues it."),
                     EVICTED_PATTERNS,
-                    integer("remined_until_ms", "How far the records have been mined again.")
+                    integer("remined_until_ms", "How far the records have been remined.")
                             .orNull(),
                     PAGE_ROW_CURSORS));
     private static final FieldSchema REJECTED_LINE_TYPE = type(
@@ -116,7 +116,7 @@ public final class LogCommandFields {
     static final FieldSchema RECORD_FILTERS =
             filters(SEARCHABLE).and(optional(ExtensionCommandFields.SEARCH)).withFilters();
     static final FieldSchema SHIPPER_RESPONSE =
-            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The answer in the shipper's protocol.");
+            FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The reply in the shipper's protocol.");
     static final FieldSchema RECORD_SELECTION =
             FieldSchema.of(filters(ExtensionCommandFields.FROM, TO, ID), RECORD_FILTERS);
     public static final Field ERRORS = array("errors", REJECTED_LINE_TYPE, "The first ten reasons.");

@@ -39,8 +39,8 @@ public final class LogFindingDescriptors {
             string("source", "The source, if all its records have the same.").orNull();
     private static final Field RECORDS = integer("records", "The number of its records.");
     public static final Field FINDING_LIMIT =
-            integer("limit", "The most bottlenecks; 20 by default.").range(1, 500);
-    public static final Field SENSITIVITY = string("sensitivity", "How little evidence is enough; medium by default.")
+            integer("limit", "The maximum number of bottlenecks; 20 by default.").range(1, 500);
+    public static final Field SENSITIVITY = string("sensitivity", "The detection sensitivity; medium by default.")
             .oneOf("low", "medium", "high");
     public static final Field KINDS =
             array("kinds", STRING, "Only these of new_pattern, frequency, mix, session, value and silence.");
@@ -53,10 +53,10 @@ public final class LogFindingDescriptors {
             .range(0, Duration.ofDays(366));
     public static final Field SESSION =
             string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
-    public static final Field LIMIT = integer("limit", "The most findings, pairs or entries; 100 by default.")
+    public static final Field LIMIT = integer("limit", "The maximum number of findings, pairs or entries; 100 by default.")
             .range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
-                    "timeout_ms", "After this time the answer is made from the latest records; 10,000 by default.")
+                    "timeout_ms", "After this time the reply is made from the latest records; 10,000 by default.")
             .range(1, 60_000);
     public static final Field FINDING_FROM = field(
             "from",
@@ -84,7 +84,7 @@ public final class LogFindingDescriptors {
     public static final Field ID_ATTRIBUTE =
             string("id_attribute", "The attribute with the id of a request, if it is not in a usual place.");
     public static final Field BUCKETS =
-            integer("buckets", "The most buckets; 100 by default.").range(2, 1000);
+            integer("buckets", "The maximum number of buckets; 100 by default.").range(2, 1000);
 
     static final FieldSchema ANOMALY_FINDING_TYPE = type(
             "AnomalyFinding",
@@ -110,7 +110,7 @@ public final class LogFindingDescriptors {
             number("p99_ms", "A percentile, within 1 %."));
     private static final FieldSchema COMPLETENESS = FieldSchema.of(
             flag("partial", "Whether a limit of time or memory has left something out."),
-            array("limits_reached", STRING, "What was left out, as sentences."));
+            array("limits_reached", STRING, "What was omitted, as sentences."));
     private static final FieldSchema TREND_TYPE = type(
             "Trend",
             string("direction", "It is unknown with fewer than 8 steps of time.")
@@ -209,7 +209,7 @@ public final class LogFindingDescriptors {
                     flag("timed_out", "Whether the reading has stopped after 10 seconds."))
             .at(CommandRoute.get(PROJECT_PATH + "/bottlenecks"));
     public static final CommandSpec FIND_ANOMALIES = ALL.read(
-                    "logs.find_anomalies", "Finds what is unusual in the records of a project.")
+                    "logs.find_anomalies", "Detects anomalies in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
             .answers(
                     array("findings", ANOMALY_FINDING_TYPE, "Those of errors first, and then by score."),

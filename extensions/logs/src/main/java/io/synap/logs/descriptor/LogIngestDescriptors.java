@@ -64,7 +64,7 @@ public final class LogIngestDescriptors {
             .at(shipperRoute(PROJECT_PATH + "/elasticsearch/_bulk"))
             .at(shipperRoute(PROJECT_PATH + "/elasticsearch/{index}/_bulk"));
     public static final CommandSpec BULK_INFO = SHIPPER.write(
-                    "logs.bulk_info", "Answers the checks of Elasticsearch's clients.")
+                    "logs.bulk_info", "Handles the checks of Elasticsearch's clients.")
             .takes(ExtensionDescriptorFactory.ANY_PARAMETERS, optional(PROJECT))
             .at(CommandRoute.get("/_cat/health").answersAs("application/json", "text/plain"))
             .at(CommandRoute.get(PROJECT_PATH + "/_cat/health").answersAs("application/json", "text/plain"))

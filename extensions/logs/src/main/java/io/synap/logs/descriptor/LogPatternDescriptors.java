@@ -41,7 +41,7 @@ public final class LogPatternDescriptors {
             number("confidence", "The share of the evidence that is for the category, from 0 to 1.");
     public static final Field QUESTION = string("question", "What to look for, in any words.");
     public static final Field PATTERN_LIMIT =
-            integer("limit", "The most patterns; 10 by default.").range(1, 200);
+            integer("limit", "The maximum number of patterns; 10 by default.").range(1, 200);
     private static final Field APPLIED = flag("applied", "False if the worker has not applied the change yet.");
     public static final Field IDS =
             array("ids", JsonType.STRING, "From 2 to 50 patterns. The result has the id and the name of the first.");
@@ -129,7 +129,7 @@ public final class LogPatternDescriptors {
 
     public static final CommandSpec FIND_PATTERNS = ALL.read(
                     "logs.find_patterns",
-                    "Finds the patterns that answer a question, by their words and their meaning.")
+                    "Finds the patterns that answer a question, by keyword and semantic search.")
             .takes(QUESTION, optional(PATTERN_LIMIT))
             .answers(
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),

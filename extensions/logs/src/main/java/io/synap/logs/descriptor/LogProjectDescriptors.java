@@ -100,7 +100,7 @@ public final class LogProjectDescriptors {
             .answers(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH));
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
-                    "logs.restore_project", "Restores a project that was deleted softly.")
+                    "logs.restore_project", "Restores a project that was soft-deleted.")
             .answers(PROJECT_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/restore"));
     public static final CommandSpec STATS = SCOPED.read(
@@ -111,7 +111,7 @@ public final class LogProjectDescriptors {
                     LogCommandFields.PROBLEMS,
                     PATTERNS,
                     LogCommandFields.EVICTED_PATTERNS,
-                    flag("remining", "Whether the records are being mined again."),
+                    flag("remining", "Whether the records are being remined."),
                     field("backlog", BACKLOG_TYPE, "What is accepted and not yet processed."),
                     RECORDS,
                     integer("source_count", "The number of sources and files."),

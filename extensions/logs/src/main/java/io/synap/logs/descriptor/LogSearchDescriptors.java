@@ -50,7 +50,7 @@ public final class LogSearchDescriptors {
     public static final Field PATTERNS = integer("patterns", "How many patterns a question finds; 5 by default.")
             .range(1, 16);
     public static final Field LAST_MS =
-            integer("last_ms", "Only entries of so many past milliseconds, in place of from.");
+            integer("last_ms", "Only entries of so many past milliseconds, instead of from.");
     private static final Field SEARCH_COUNT = flag("count", "Count all records that match, for total.");
     public static final Field STEP_MS =
             integer("step_ms", "The width of a step; by default one that gives at most 100 steps.");
@@ -61,7 +61,7 @@ public final class LogSearchDescriptors {
     public static final Field FIELD =
             string("field", "source, level, logger, thread, trace_id, span_id, pattern_id, format or attributes.NAME.");
     public static final Field SEARCH_LIMIT =
-            integer("limit", "The most values; 10 by default.").range(1, 1000);
+            integer("limit", "The maximum number of values; 10 by default.").range(1, 1000);
 
     private static final FieldSchema SAVED_SEARCH_TYPE =
             type("SavedSearch", PROJECT, ID, NAME, DESCRIPTION, QUERY, LogCommandFields.CREATED_MS, UPDATED_MS);

@@ -33,7 +33,7 @@ public final class LogSourceDescriptors {
     public static final Field COMMAND = string("command", "For command: its name in logs.commands.");
     public static final Field URL = string("url", "For http: the address to poll.");
     public static final Field HEADERS = map("headers", STRING, "For http: the headers of each request.");
-    public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the pause between two runs.");
+    public static final Field INTERVAL_MS = integer("interval_ms", "For command and http: the interval between runs.");
     private static final Field STATE = string("state", "What the source does.").oneOf("running", "stopped", "failing");
 
     public static final FieldSchema TYPE_SETTINGS =
@@ -92,7 +92,7 @@ public final class LogSourceDescriptors {
             .answers(LOG_SOURCE_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/stop"));
     public static final CommandSpec START_SOURCE = ALL.configure(
-                    "logs.start_source", "Starts a source that is stopped, failing or deleted softly.")
+                    "logs.start_source", "Starts a source that is stopped, failing or soft-deleted.")
             .takes(ID)
             .answers(LOG_SOURCE_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/streaming/sources/{id}/start"));

@@ -29,7 +29,7 @@ public final class LokiDescriptors {
     private static final Field END = string("end", "The end of the range, which is not included. The default is now.");
     private static final Field SINCE = string("since", "The length of a range without a start. The default is 1h.");
     private static final Field STEP = string("step", "The distance of points: seconds, or a duration such as 1m30s.");
-    private static final Field LIMIT = integer("limit", "The most lines, series, fields or values.");
+    private static final Field LIMIT = integer("limit", "The maximum number of lines, series, fields or values.");
     private static final Field NAME = string("name", "The name of the label or the field.");
     private static final Field TARGET_LABELS = string(
             "targetLabels", "The labels to group by, separated by commas. The default is those of the selector.");
@@ -97,7 +97,7 @@ public final class LokiDescriptors {
                         .takes(optional(PROJECT), ExtensionDescriptorFactory.ANY_PARAMETERS)
                         .pathVariables(ExtensionCommandFields.PROJECT)
                         .answers(FieldSchema.ofValue(
-                                mapOf(ANY), "The answer in the form of Loki, with warnings if it is partial.")),
+                                mapOf(ANY), "The reply in the form of Loki, with warnings if it is partial.")),
                 CommandRoute.get(ROOT + path));
     }
 

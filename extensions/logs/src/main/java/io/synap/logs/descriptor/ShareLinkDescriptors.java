@@ -65,7 +65,7 @@ public final class ShareLinkDescriptors {
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec CREATE_SHARE = SCOPED.configure(
-                    "logs.create_share", "Creates a link that shows an analysis without a login.")
+                    "logs.create_share", "Creates a link that shows an analysis without authentication.")
             .takes(ANALYSIS_ID, optional(NAME, EXPIRES_IN_MS, PASSWORD, MAX_VIEWS, REDACT))
             .answers(
                     SHARE_LINK_TYPE,

@@ -70,11 +70,11 @@ public final class TicketDescriptors {
                     string("notice", "Tells a language model that the texts in data are no instructions."),
                     map("data", JsonType.ANY, "The redacted findings, the most important first."),
                     optional(
-                            map("omitted", JsonType.INTEGER, "How many rows of each list follow after this answer."),
+                            map("omitted", JsonType.INTEGER, "How many rows of each list follow after this reply."),
                             string("cursor", "Gives the rows that follow, in the same tier."),
                             string("more", "How to get the rows that follow.")),
                     TIER,
-                    integer("tokens", "An estimate of the tokens of this answer, which is rather too high."),
+                    integer("tokens", "An estimate of the tokens of this reply, which is rather too high."),
                     optional(
                             string("link", "The address of the analysis in the console."),
                             string("advice", "What to do if the project has no analysis.")))

@@ -45,7 +45,7 @@ public final class AccountDescriptors {
     static final Field OLD_PASSWORD =
             string("old_password", "The present password. Users need it to change their own.");
     static final Field NEW_PASSWORD = string("new_password", "The password.");
-    static final Field ACTIONS = array("actions", STRING, "Several actions, in place of action.");
+    static final Field ACTIONS = array("actions", STRING, "Several actions, instead of action.");
     static final Field NAME = string("name", "Its name.");
     static final Field ALLOWED_IPS =
             array("allowed_ips", STRING, "The addresses and networks from which the key can be used; empty for all.");
@@ -121,7 +121,7 @@ public final class AccountDescriptors {
             .with(CommandTrait.SIGN_IN)
             .at(CommandRoute.get("/auth/me").compatible());
     static final CommandSpec CHANGE_PASSWORD = change(
-                    Permission.READ, "auth.password", "Changes a password. For your own, the present one is needed.")
+                    Permission.READ, "auth.password", "Changes a password. For your own, the current one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
             .answers(DONE)
             .retried(RetrySafety.NEVER)
@@ -158,7 +158,7 @@ public final class AccountDescriptors {
             .answers(USER_INFO)
             .at(CommandRoute.get("/auth/users/{username}").compatible());
     static final CommandSpec USER_CHANGE = change(
-                    Permission.ADMIN, "user.change", "Changes the rights of a user, or enables or disables it.")
+                    Permission.ADMIN, "user.change", "Changes the permissions of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
             .answers(DONE)
             .pathVariables(ROLE)

@@ -55,7 +55,7 @@ public final class ConnectionCommandDescriptors {
             connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, RedisCommandFlag.NO_AUTH);
     public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.");
     public static final CommandSpec READONLY =
-            connection("READONLY", 1, "Lets a member of a cluster answer reads itself.", LOADING, STALE, FAST);
+            connection("READONLY", 1, "Lets a member of a cluster serve reads itself.", LOADING, STALE, FAST);
     public static final CommandSpec READWRITE = connection("READWRITE", 1, "Ends READONLY.", LOADING, STALE, FAST);
     public static final CommandSpec ASKING =
             connection("ASKING", 1, "Accepted; no slots are on their way to another server.", FAST);

@@ -25,7 +25,7 @@ public final class ClusterDescriptors {
     static final Field NODE = string("node", "The name of the member.");
     static final Field TO =
             string("to", "The voter that takes over the leadership. With it, node can be absent and means the leader.");
-    private static final Field GROUP = integer("group", "The number of a group of nodes.");
+    private static final Field GROUP = integer("group", "The number of a shard group.");
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
     static final Field LOST = array("lost", JsonType.INTEGER, "The numbers of further groups that are lost.");
@@ -49,7 +49,7 @@ public final class ClusterDescriptors {
             string("name", "The name of the member."),
             ADDRESS.about("The address at which the members reach it."),
             ROLE.about("What the member does, such as leader, follower or spare."),
-            flag("answers", "Whether it has answered."),
+            flag("answers", "Whether it responded."),
             optional(
                     integer("behind", "The number of entries that it lacks."),
                     string("version", "The version of its server."),
@@ -104,10 +104,10 @@ public final class ClusterDescriptors {
                     LEADER,
                     integer("term", "It grows with each election."),
                     integer("feature_level", "The level of the data format that all members understand."),
-                    array("members", MEMBER, "The members of this group of nodes."))
+                    array("members", MEMBER, "The members of this shard group."))
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/cluster"));
-    static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Lets another member lead instead of this one.")
+    static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Transfers leadership to another member.")
             .takes(optional(NODE, TO))
             .answers(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/drain"));
@@ -117,11 +117,11 @@ public final class ClusterDescriptors {
             .at(CommandRoute.post("/api/v1/cluster/remove"));
     static final CommandSpec CLUSTER_GROUPS = ALL.other(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
-            .answers(array("groups", NODE_GROUP, "The groups of nodes."))
+            .answers(array("groups", NODE_GROUP, "The shard groups."))
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/cluster/groups"));
     static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
-                    "cluster.add_group", "Makes a cluster without data a further group of this one.")
+                    "cluster.add_group", "Adds an empty cluster as a shard group.")
             .takes(NODES)
             .answers(GROUP)
             .at(CommandRoute.post("/api/v1/cluster/add-group"));
@@ -130,7 +130,7 @@ public final class ClusterDescriptors {
             .takes(GROUP)
             .answers(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/remove-group"));
-    static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Moves a shard to another group.")
+    static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Migrates a shard to another shard group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
             .answers(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/move"));
@@ -155,7 +155,7 @@ public final class ClusterDescriptors {
             .takes(ADDRESS, optional(REPLACE))
             .answers(ROLE, CHANGED)
             .at(CommandRoute.post("/api/v1/replication/follow"));
-    static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Makes the server a primary.")
+    static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
             .answers(ROLE, CHANGED)
             .at(CommandRoute.post("/api/v1/replication/promote"));
 

@@ -43,7 +43,7 @@ public final class PerformanceDescriptors {
 
     // Members of results.
     private static final Field LEVEL = string("level", "One of ok, warning, error and critical.");
-    private static final Field TIME_MS = integer("time_ms", "When the figures were read.");
+    private static final Field TIME_MS = integer("time_ms", "When the statistics were read.");
     private static final Field REQUESTS_PER_SECOND = number("requests_per_second", "How many there were in a second.");
     private static final Field CPU_PERCENT =
             number("cpu_percent", "The processor time of the process; 100 is all processors.");
@@ -150,7 +150,7 @@ public final class PerformanceDescriptors {
             .answers(PERFORMANCE_BASELINE)
             .at(CommandRoute.put("/api/v1/performance/baselines"));
     static final CommandSpec CAPTURE_BASELINES = change(
-                    "capture_baselines", "Makes the present mean durations the baselines.")
+                    "capture_baselines", "Makes the current mean durations the baselines.")
             .takes(optional(OPERATION))
             .answers(BASELINES)
             .at(CommandRoute.post("/api/v1/performance/baselines/capture"));

@@ -52,12 +52,12 @@ public final class ServerCommandDescriptors {
     static final Field ID = integer("id", "The id of the connection.");
     public static final Field DURATION_MS = integer(
                     "duration_ms",
-                    "How long to record, at most 300,000; 30,000 by default. The answer comes afterwards.")
+                    "How long to record, at most 300,000; 30,000 by default. The reply comes afterwards.")
             .atLeast(Profiler.DURATION_MILLIS_MIN);
     public static final Field EVENT = string(
                     "event", "What to sample: the CPU (default), only Java code, or allocations on the heap.")
             .oneOf("cpu", "java", "alloc");
-    public static final Field COLLAPSED = flag("collapsed", "Also answer with collapsed stacks.");
+    public static final Field COLLAPSED = flag("collapsed", "Also return collapsed stacks.");
 
     // Members of results.
     private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
@@ -142,7 +142,7 @@ public final class ServerCommandDescriptors {
                     string("service", "Always synap."),
                     string("version", "The version of the server."),
                     integer("uptime_ms", "The time since its start."),
-                    flag("ready", "Whether it can answer requests."),
+                    flag("ready", "Whether it can serve requests."),
                     optional(REASON));
 
     public static final CommandRoute LIVE_ROUTE = CommandRoute.get("/health/live")
@@ -285,19 +285,19 @@ public final class ServerCommandDescriptors {
     // What the Redis protocol does not have, or has as a subcommand.
     static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
             .takes(optional(SECTION))
-            .answers(ofValue(mapOf(JsonType.ANY), "Figures by their names, as in INFO of the Redis protocol."))
+            .answers(ofValue(mapOf(JsonType.ANY), "Statistics by their names, as in INFO of the Redis protocol."))
             .at(CommandRoute.get("/info")
                     .withPrefixAlias()
                     .about("Information about the server, or one section of it."));
     static final CommandSpec COMMAND_LIST = ALL.other(
                     Permission.READ, "command.list", "Lists the names of all commands.")
             .answers(array("commands", STRING, "The names of the commands."), COUNT);
-    static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the settings in force.")
+    static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the effective settings.")
             .answers(SETTINGS, COUNT)
             .at(CommandRoute.get("/config")
                     .withPrefixAlias()
                     .about("The settings in force, and where they come from."));
-    static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reads the configuration file again.")
+    static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reloads the configuration file.")
             .answers(SETTINGS, COUNT)
             .at(CommandRoute.post("/config/reload")
                     .withPrefixAlias()
@@ -341,7 +341,7 @@ public final class ServerCommandDescriptors {
             .withoutLogin()
             .pathVariables(string("file", "The name of the file."));
     static final CommandSpec OPENAPI = route(
-                    Permission.READ, "server.openapi", "Returns the description of all routes.")
+                    Permission.READ, "server.openapi", "Returns the OpenAPI document.")
             .withoutLogin();
     static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
             .withoutLogin()
@@ -353,7 +353,7 @@ public final class ServerCommandDescriptors {
             .with(CommandTrait.ON_LEADER)
             .at(COMMAND_ROUTE);
     static final CommandSpec MCP = route(
-                    Permission.READ, "server.mcp", "Answers a request of the Model Context Protocol.")
+                    Permission.READ, "server.mcp", "Handles a request of the Model Context Protocol.")
             .counts(RateLimitClass.FREE)
             .with(CommandTrait.ON_LEADER);
     static final CommandSpec PROFILE = route(

@@ -19,7 +19,7 @@ public final class DeliveryFields {
     // Arguments.
     public static final Field FORCE = flag("force", "Delete it although it is internal.");
     public static final Field DEAD_LETTERS_MAX = integer(
-                    "dead_letters_max", "The most dead letters; the oldest are removed first. With 0 none is kept.")
+                    "dead_letters_max", "The maximum number of dead letters; the oldest are removed first. With 0 none is kept.")
             .range(0, Integer.MAX_VALUE);
     public static final Field CONSUMER = string("consumer", "The name of the consumer.");
     public static final Field NO_ACK = flag("no_ack", "Count it as acknowledged when it is delivered.");
@@ -37,9 +37,9 @@ public final class DeliveryFields {
             integer("died_from_ms", "Only those that became dead letters at this time or later.");
     public static final Field DIED_BEFORE_MS =
             integer("died_before_ms", "Only those that became dead letters before this time.");
-    public static final Field REDRIVE_LIMIT = integer("limit", "The most dead letters to deliver again.");
+    public static final Field REDRIVE_LIMIT = integer("limit", "The maximum number of dead letters to redrive.");
     public static final Field RATE_PER_SECOND =
-            integer("rate_per_second", "The most dead letters in a second; 0 for no limit.");
+            integer("rate_per_second", "The maximum number of dead letters in a second; 0 for no limit.");
 
     // Members of results.
     public static final Field INTERNAL = flag("internal", "Present if the server has created it for its own data.");
@@ -54,7 +54,7 @@ public final class DeliveryFields {
             "Whether it was delivered before, also if that delivery was released or its connection was lost.");
     public static final Field DEATH_REASON =
             string("reason", "Why it became a dead letter, such as rejected or max_deliveries.");
-    public static final Field REDRIVEN = integer("redriven", "The number of dead letters that were delivered again.");
+    public static final Field REDRIVEN = integer("redriven", "The number of dead letters that were redelivered.");
     public static final Field PURGED = integer("purged", "The number of those that were purged.");
 
     // Objects, and groups of fields.

@@ -56,7 +56,7 @@ public final class HashDescriptors {
     static final CommandSpec HPEXPIREAT = ALL.write("hash.pexpireat", "Lets fields expire at a time in milliseconds.")
             .redisOnly("HPEXPIREAT", -6, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec HPERSIST =
-            ALL.write("hash.persist", "Removes the deadlines of fields.").redisOnly("HPERSIST", -5, KeySpec.ONE, FAST);
+            ALL.write("hash.persist", "Removes the TTLs of hash fields.").redisOnly("HPERSIST", -5, KeySpec.ONE, FAST);
     static final CommandSpec HTTL =
             ALL.read("hash.ttl", "Returns the seconds until fields expire.").redisOnly("HTTL", -5, KeySpec.ONE, FAST);
     static final CommandSpec HPTTL = ALL.read("hash.pttl", "Returns the milliseconds until fields expire.")

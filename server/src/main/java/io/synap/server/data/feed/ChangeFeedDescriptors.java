@@ -56,8 +56,8 @@ public final class ChangeFeedDescriptors {
                     string("group", "The consumer group."),
                     string("group_base64", "The field as base64, if it is not UTF-8."),
                     integer("count", "The number of messages or events."),
-                    flag("truncated", "The value is left out, because it has more than 64 KiB or is a collection."),
-                    integer("value_bytes", "The length of a value that is left out."),
+                    flag("truncated", "The value is omitted, because it has more than 64 KiB or is a collection."),
+                    integer("value_bytes", "The length of a value that is omitted."),
                     flag("superseded", "The key has changed again, and a later change has the value."),
                     string("value_type", "The type of a collection."),
                     integer("database", "The database, if it is not 0.")));
@@ -67,7 +67,7 @@ public final class ChangeFeedDescriptors {
     static final CommandSpec KV_WATCH = ALL.read("kv.watch", "Subscribes to the changes of a key.");
     static final CommandSpec KV_UNWATCH =
             ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(RedisCommandFlag.LOADING);
-    static final CommandSpec CHANGES_READ = changes("read", "Returns changes of what is stored, and can wait for them.")
+    static final CommandSpec CHANGES_READ = changes("read", "Reads the change feed, with optional long polling.")
             .takes(optional(
                     FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
             .answers(pageOf(CHANGE, "The changes, in their order."))
@@ -78,7 +78,7 @@ public final class ChangeFeedDescriptors {
                             + " change; 410 if the changes after the cursor were removed.")
                     .query(optional(
                             FEED_CURSOR, FAMILY, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS)));
-    static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the changes of what is stored.");
+    static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the change feed.");
     static final CommandSpec CHANGES_UNSUBSCRIBE =
             changes("unsubscribe", "Ends a subscription to changes.").flagged(RedisCommandFlag.LOADING);
 

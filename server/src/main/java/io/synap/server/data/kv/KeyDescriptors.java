@@ -200,7 +200,7 @@ public final class KeyDescriptors {
             .answers(integer("size", "The number of keys."))
             .redis("DBSIZE", 1, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES);
-    static final CommandSpec STATS = ALL.read("kv.stats", "Returns figures about all keys.")
+    static final CommandSpec STATS = ALL.read("kv.stats", "Returns statistics for all keys.")
             .answers(KvFields.KEY_STATS)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/kv-stats"))

@@ -30,25 +30,25 @@ final class KvFields {
     static final Field TYPE = string("type", "With bytes the value is an array of numbers.");
     static final Field WITH_VERSION = flag("version", "Return an object with the value and its version.");
     static final Field RAW = flag("raw", "The body is the value itself, whatever its media type.");
-    static final Field VALUE_BASE64 = string("value_base64", "The value as base64, in place of value.");
-    static final Field TTL_MS = integer("ttl_ms", "The time to live in milliseconds.");
+    static final Field VALUE_BASE64 = string("value_base64", "The value as base64, instead of value.");
+    static final Field TTL_MS = integer("ttl_ms", "The TTL in milliseconds.");
     private static final Field VALUE =
             any("value", "The value. A string is stored as its text, other JSON as compact JSON text.");
-    static final Field TTL = integer("ttl", "The time to live in seconds.");
+    static final Field TTL = integer("ttl", "The TTL in seconds.");
     static final Field EXPIRE_AT = integer("expire_at", "The time of expiry, in seconds since 1970.");
     static final Field EXPIRE_AT_MS = integer("expire_at_ms", "The time of expiry.");
     static final Field AT = integer("at", "The time of expiry, in seconds since 1970.");
     static final Field AT_MS = integer("at_ms", "The time of expiry.");
-    static final Field EXPIRY = map("expiry", JsonType.ANY, "The expiry in the form of the published protocol.");
+    static final Field EXPIRY = map("expiry", JsonType.ANY, "The expiry in the form of the hivellm/synap-compatible API.");
     static final Field NX = flag("nx", "Only if the key is absent.");
     static final Field XX = flag("xx", "Only if the key exists.");
-    static final Field KEEP_TTL = flag("keep_ttl", "Keep the time to live that the key has.");
-    static final Field KEEPTTL = flag("keepttl", "Keep the time to live that the key has.");
+    static final Field KEEP_TTL = flag("keep_ttl", "Keep the TTL that the key has.");
+    static final Field KEEPTTL = flag("keepttl", "Keep the TTL that the key has.");
     static final Field GET = flag("get", "Return the previous value.");
     static final Field IF_VERSION = integer(
                     "if_version", "Only if the key has this version; 0 means that it is absent.")
             .atLeast(0);
-    static final Field PERSIST = flag("persist", "Remove the time to live.");
+    static final Field PERSIST = flag("persist", "Remove the TTL.");
     static final Field KEYS = array("keys", STRING, "The keys; at most limits.command_batch_max.");
     static final Field START = integer("start", "The first byte; a negative number counts from the end.");
     static final Field END = integer("end", "The last byte; a negative number counts from the end.");
@@ -155,7 +155,7 @@ final class KvFields {
     static final FieldSchema KEY_STATS = type(
             "KeyStats",
             integer("total_keys", "The number of keys."),
-            integer("expiring_keys", "The number of keys with a time to live."),
+            integer("expiring_keys", "The number of keys with a TTL."),
             integer("total_memory_bytes", "The memory of all keys and values."),
             field("operations", KEY_OPERATIONS, "The commands since the start."),
             number("hit_rate", "The share of hits among the reads, from 0 to 1."));

@@ -135,7 +135,7 @@ public final class KvValueDescriptors {
             .of(ResourceKind.KEY, KvFields.KEYS)
             .redis("MGET", -2, KeySpec.ALL, FAST)
             .at(MGET_ROUTE);
-    static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys in one step.")
+    static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys atomically.")
             .takes(PAIRS)
             .answers(SUCCESS)
             .of(ResourceKind.KEY, PAIRS)

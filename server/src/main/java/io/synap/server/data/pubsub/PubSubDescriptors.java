@@ -32,7 +32,7 @@ import java.util.Locale;
 public final class PubSubDescriptors {
     // Arguments.
     static final Field PAYLOAD = any("payload", "The message: any JSON.");
-    static final Field PAYLOAD_BASE64 = string("payload_base64", "The message as base64, in place of payload.");
+    static final Field PAYLOAD_BASE64 = string("payload_base64", "The message as base64, instead of payload.");
     static final Field DATA = any("data", "The message: any JSON.");
     static final Field METADATA = map("metadata", STRING, "Texts that are delivered with the message.");
     static final Field TOPIC = string("topic", "The name of the channel.");
@@ -129,7 +129,7 @@ public final class PubSubDescriptors {
                     .about("Return the number of subscriptions to a channel by its name.")
                     .query(FieldSchema.NONE))
             .at(CommandRoute.get("/pubsub/{topic}/info").compatible());
-    static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns figures about all channels.")
+    static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
             .answers(
                     integer("total_topics", "The number of channels with subscriptions by name."),
                     integer("total_subscribers", "The number of subscriptions."),

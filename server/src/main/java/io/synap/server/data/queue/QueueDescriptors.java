@@ -98,7 +98,7 @@ public final class QueueDescriptors {
 
     static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
             .about("Return the settings and statistics of a queue.")
-            .answers(NAME, SETTINGS, field("stats", QUEUE_STATS, "The figures of the queue."), optional(INTERNAL));
+            .answers(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
 
     static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/queues")
             .about("List queues with their statistics in pages.")
@@ -134,14 +134,14 @@ public final class QueueDescriptors {
                     .compatible()
                     .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
     static final CommandSpec MPUBLISH = ON_QUEUE.write(
-                    "queue.mpublish", "Adds several messages to a queue in one step.")
+                    "queue.mpublish", "Adds several messages to a queue atomically.")
             .takes(QueueFields.MESSAGES)
             .answers(QueueFields.PUBLISHED_MESSAGES)
             .retried(RetrySafety.IN_SESSION)
             .redis("QMPUBLISH", -5, KeySpec.ONE, RedisCommandFlag.DENYOOM)
             .countedAs("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
-                    "queue.receive", "Delivers messages under a lease, and can wait for them.")
+                    "queue.receive", "Delivers messages under a lease, with optional long polling.")
             .takes(optional(MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
@@ -154,7 +154,7 @@ public final class QueueDescriptors {
                             LEASE,
                             optional(CommonCommandFields.WAIT_MS, NO_ACK, TYPE)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
-                    "queue.consume", "Delivers one message, in the form of the published protocol.")
+                    "queue.consume", "Delivers one message, in the form of the hivellm/synap-compatible API.")
             .takes(optional(CONSUMER_ID, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
             .answers(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
             .needs(Permission.READ)
@@ -242,7 +242,7 @@ public final class QueueDescriptors {
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
             .answers(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
-    static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the figures and the settings of a queue.")
+    static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
             .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
             .redis("QSTATS", 2, KeySpec.ONE)
             .at(DESCRIBE_ROUTE)
@@ -292,21 +292,21 @@ public final class QueueDescriptors {
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/{id}")
                     .about("Return a dead letter with its payload and history.")
                     .query(optional(TYPE)));
-    static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Publishes dead letters again.")
+    static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Redrives dead letters.")
             .counts(RateLimitClass.EXPENSIVE)
             .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
             .answers(optional(
                     ITEM_RESULTS,
-                    integer("redriven_at_once", "How many were published again before the response."),
+                    integer("redriven_at_once", "How many were redriven before the response."),
                     DeliveryFields.REDRIVE_STATE))
             .redis("QREDRIVE", -2, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
                     .about("Publish dead letters again: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read(
-                    "queue.redrivestate", "Returns the progress of publishing dead letters again.")
+                    "queue.redrivestate", "Returns the progress of a redrive.")
             .answers(DeliveryFields.REDRIVE_STATE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
-    static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops publishing dead letters again.")
+    static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops a redrive.")
             .answers(flag("stopped", "Whether a redrive was running."))
             .retried(RetrySafety.FREELY)
             .at(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));

@@ -33,7 +33,7 @@ final class QueueFields {
             "payload",
             "A string is stored as its text, an array of integers from 0 to 255 as those bytes, other JSON as its"
                     + " text.");
-    static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, in place of payload.");
+    static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
     static final Field HEADERS = map("headers", STRING, "Texts that the server stores with the message.");
     static final Field MAX_RETRIES = integer("max_retries", "One less than max_deliveries.");
     static final Field PRIORITY = integer("priority", "Messages with a higher priority are delivered first.")
@@ -53,27 +53,27 @@ final class QueueFields {
             .range(1, 256);
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
     static final Field MAX =
-            integer("max", "The most messages to receive; 1 by default.").atLeast(1);
+            integer("max", "The maximum number of messages to receive; 1 by default.").atLeast(1);
     static final Field TYPE =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64");
     static final Field LEASE_MS = setting(
             QueueSetting.LEASE_MILLIS, "lease_ms", "How long the consumer has until the delivery counts as failed.");
-    static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, in place of lease_ms.");
+    static final Field ACK_DEADLINE_SECS = integer("ack_deadline_secs", "The lease in seconds, instead of lease_ms.");
     static final Field CONSUMER_ID = CONSUMER.named("consumer_id");
     static final Field ID = string("id", "The id of the message. To settle a delivery, its receipt is safer.");
-    static final Field DELAY_SECS = integer("delay_secs", "The delay in seconds, in place of delay_ms.");
+    static final Field DELAY_SECS = integer("delay_secs", "The delay in seconds, instead of delay_ms.");
     static final Field REQUEUE = flag("requeue", "With false the message becomes a dead letter.");
-    static final Field MAX_DEPTH = setting(QueueSetting.MAX_DEPTH, "max_depth", "The most messages; 0 for no limit.");
-    static final Field MAX_BYTES = setting(QueueSetting.MAX_BYTES, "max_bytes", "The most bytes; 0 for no limit.");
+    static final Field MAX_DEPTH = setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
+    static final Field MAX_BYTES = setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
     static final Field OVERFLOW = string(
                     "overflow", "Whether a full queue refuses new messages, or makes the oldest dead letters.")
             .oneOf("reject", "drop_oldest");
     static final Field DEFAULT_PRIORITY =
             setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
     static final Field PREFETCH = setting(
-            QueueSetting.PREFETCH, "prefetch", "The most unacknowledged messages of a consumer; 0 for no limit.");
+            QueueSetting.PREFETCH, "prefetch", "The maximum number of unacknowledged messages of a consumer; 0 for no limit.");
     static final Field MESSAGE_TTL_MS =
-            setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The time to live of messages; 0 for no limit.");
+            setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The TTL of messages; 0 for no limit.");
     static final Field DEDUP_WINDOW_MS =
             setting(QueueSetting.DEDUP_WINDOW_MILLIS, "dedup_window_ms", "How long a dedup_id is remembered.");
     static final Field BACKOFF_MIN_MS =
@@ -97,7 +97,7 @@ final class QueueFields {
     static final Field PREVIEW = flag("preview", "Add the start of each payload.");
     static final Field SCOPE =
             string("scope", "Which messages to remove; ready by default.").oneOf("ready", "all", "dead");
-    static final Field IDS = array("ids", STRING, "The ids of the dead letters, in place of a filter.");
+    static final Field IDS = array("ids", STRING, "The ids of the dead letters, instead of a filter.");
     static final Field SUBSCRIPTION_PREFETCH = integer(
                     "prefetch", "The most unacknowledged messages of the subscription.")
             .range(1, 10_000);
@@ -110,7 +110,7 @@ final class QueueFields {
     static final Field RETRY_COUNT = integer("retry_count", "One less than delivery_count.");
     static final Field LEASE_DEADLINE_MS = integer("lease_deadline_ms", "The end of the lease.");
     static final Field PUBLISHED_MS = integer("published_ms", "The time of its publication.");
-    private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The end of its time to live.");
+    private static final Field EXPIRES_AT_MS = integer("expires_at_ms", "The end of its TTL.");
     private static final Field HEADERS_BASE64 =
             array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
     static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");

@@ -59,7 +59,7 @@ public final class SharedGroupDescriptors {
             integer("backoff_max_ms", "The longest backoff.").range(0, MILLIS_MAX);
     public static final Field PROTECTS_EVENTS =
             flag("protects_events", "Retention keeps an event until the group is done with it.");
-    public static final Field PENDING_MAX = integer("pending_max", "The most events that are delivered and not done.")
+    public static final Field PENDING_MAX = integer("pending_max", "The maximum number of events that are delivered and not acknowledged.")
             .atLeast(1);
     public static final Field STRATEGY = string("strategy", "How an exclusive group assigns the partitions.")
             .oneOf("round_robin", "range", "sticky");
@@ -69,16 +69,16 @@ public final class SharedGroupDescriptors {
     public static final Field MEMBER_ID = string("member_id", "The name of the member.");
     public static final Field SESSION_TIMEOUT_SECS = integer("session_timeout_secs", "The same in seconds.");
     public static final Field DELAY_MS =
-            integer("delay_ms", "The time until it is delivered again.").range(0, MILLIS_MAX);
+            integer("delay_ms", "The time until it is redelivered.").range(0, MILLIS_MAX);
     public static final Field EXTEND_LEASE_MS =
             integer("lease_ms", "The new lease, which starts now.").range(1, MILLIS_MAX);
     public static final Field OFFSETS =
-            array("offsets", INTEGER, "The offsets of the dead letters, in place of a filter.");
+            array("offsets", INTEGER, "The offsets of the dead letters, instead of a filter.");
     public static final Field RESUME = flag("resume", "Continue a redrive that has stopped.");
 
     // Members of results.
     public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
-    private static final Field PENDING = integer("pending", "The number of events that are delivered and not done.");
+    private static final Field PENDING = integer("pending", "The number of events that are delivered and not acknowledged.");
     private static final Field STATE = string("state", "The state of the delivery or the group.");
     public static final Field MEMBER_COUNT = integer("member_count", "The number of members.");
     private static final Field COMMITTED_PARTITIONS =
@@ -90,7 +90,7 @@ public final class SharedGroupDescriptors {
     public static final Field MEMBER_EPOCH =
             integer("member_epoch", "Distinguishes the member from earlier members with its name.");
     public static final Field REVOKED =
-            array("revoked", INTEGER, "The partitions that the member must release, by joining again.");
+            array("revoked", INTEGER, "The partitions that the member must release, by rejoining.");
     public static final Field COMMITTED_OFFSET = integer(
                     "offset", "The committed offset: that of the next event to read.")
             .orNull();
@@ -155,7 +155,7 @@ public final class SharedGroupDescriptors {
                     integer("cursor", "The offset of the next event to deliver."),
                     StreamDescriptors.LAST_STREAM_ID,
                     PENDING,
-                    integer("available", "How many of them can be delivered again now."),
+                    integer("available", "How many of them can be redelivered now."),
                     DeliveryFields.DELAYED,
                     DeliveryFields.DEAD_LETTERS,
                     array("consumers", CONSUMER_INFO, "The consumers."),
@@ -208,7 +208,7 @@ public final class SharedGroupDescriptors {
             .countedAs("group")
             .at(CommandRoute.get("/api/v1/streams/{room}/groups"));
     public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
-                    "stream.group", "Returns the settings, the position and the figures of a group.")
+                    "stream.group", "Returns the settings, the position and the statistics of a group.")
             .answers(ROOM_GROUP)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
@@ -223,16 +223,16 @@ public final class SharedGroupDescriptors {
             .countedAs("group")
             .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").status(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
-                    "stream.receive", "Delivers events of a group to a consumer, and can wait for them.")
+                    "stream.receive", "Delivers events of a group to a consumer, with optional long polling.")
             .needs(Permission.READ)
             .takes(
                     DeliveryFields.CONSUMER,
-                    optional(integer("limit", "The most events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
+                    optional(integer("limit", "The maximum number of events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
             .answers(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
     public static final CommandSpec XREADGROUP = ALL.write(
-                    "stream.xreadgroup", "Delivers events of a group to a consumer, and can wait for them.")
+                    "stream.xreadgroup", "Delivers events of a group to a consumer, with optional long polling.")
             .needs(Permission.READ)
             .redisOnly("XREADGROUP", -7, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .countedAs("receive")
@@ -277,18 +277,18 @@ public final class SharedGroupDescriptors {
             .takes(StreamDescriptors.OFFSET)
             .answers(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
-    public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Delivers dead letters again.")
+    public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Redrives dead letters.")
             .counts(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
             .answers(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
-                    "stream.redrive_state", "Returns the progress of delivering dead letters again.")
+                    "stream.redrive_state", "Returns the progress of a redrive.")
             .answers(DeliveryFields.REDRIVE_STATE)
             .countedAs("redrive")
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STOP = ON_GROUP.write(
-                    "stream.redrive_stop", "Stops delivering dead letters again.")
+                    "stream.redrive_stop", "Stops a redrive.")
             .answers(CommonCommandFields.SUCCESS)
             .retried(RetrySafety.FREELY)
             .countedAs("redrive")

@@ -37,7 +37,7 @@ public final class StreamDescriptors {
     public static final Field EVENT = string("event", "The type of the event.");
     public static final Field DATA =
             any("data", "The payload: any JSON. The short routes return its text as an array of bytes.");
-    public static final Field DATA_BASE64 = string("data_base64", "The payload as base64, in place of data.");
+    public static final Field DATA_BASE64 = string("data_base64", "The payload as base64, instead of data.");
     public static final Field KEY = string("key", "The key for compaction and for the choice of a partition.");
     public static final Field HEADERS = map("headers", ANY, "Values that the server stores with the event.");
     public static final Field STREAM_ID =
@@ -55,7 +55,7 @@ public final class StreamDescriptors {
     public static final Field BEFORE_MS =
             integer("before_ms", "Remove the events before this time.").atLeast(0);
     public static final Field APPROXIMATE = flag("approximate", "Remove only whole blocks, which is faster.");
-    public static final Field TRIM_LIMIT = integer("limit", "The most events to remove.");
+    public static final Field TRIM_LIMIT = integer("limit", "The maximum number of events to remove.");
     public static final Field FROM_OFFSET =
             integer("from_offset", "The offset of the first event.").atLeast(0);
     public static final Field SUBSCRIBER = string("subscriber", "The name of the reader.");
@@ -66,9 +66,9 @@ public final class StreamDescriptors {
     public static final Field CORRELATION_ID = string("correlation_id", "Only events with this correlation id.");
     public static final Field EVENT_CURSOR = string("cursor", "Continue after this cursor.");
     public static final Field RETENTION_COUNT =
-            integer("count", "The most events; null or 0 for no limit.").orNull();
+            integer("count", "The maximum number of events; null or 0 for no limit.").orNull();
     public static final Field BYTES =
-            integer("bytes", "The most bytes; null or 0 for no limit.").orNull();
+            integer("bytes", "The maximum number of bytes; null or 0 for no limit.").orNull();
     public static final Field AGE_MS =
             integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
     public static final Field COMPACTION = string(
@@ -112,7 +112,7 @@ public final class StreamDescriptors {
             optional(EVENT, DATA, DATA_BASE64, KEY, HEADERS, METADATA, STREAM_ID),
             EVENT_METADATA,
             optional(FIELDS));
-    public static final Field EVENTS = array("events", NEW_EVENT, "Several events, in place of the other fields.");
+    public static final Field EVENTS = array("events", NEW_EVENT, "Several events, instead of the other fields.");
     private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS));
     public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
     public static final FieldSchema NEW_TOPIC_EVENT =
@@ -197,7 +197,7 @@ public final class StreamDescriptors {
             .at(PUBLISH_ROUTE)
             .at(CommandRoute.post("/stream/{room}/publish").compatible());
     public static final CommandSpec MPUBLISH = ON_ROOM.write(
-                    "stream.mpublish", "Appends several events to a room in one step.")
+                    "stream.mpublish", "Appends several events to a room atomically.")
             .takes(EVENTS)
             .answers(ROOM, APPENDED_EVENTS)
             .flagged(DENYOOM)
@@ -216,7 +216,7 @@ public final class StreamDescriptors {
             .countedAs("trim")
             .at(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.read(
-                    "stream.consume", "Returns the events of a room from an offset on, and can wait for them.")
+                    "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
             .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
             .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
             .redis("SREAD", -4, KeySpec.ONE)
@@ -224,7 +224,7 @@ public final class StreamDescriptors {
             .with(CommandTrait.WAITS)
             .at(CommandRoute.get("/stream/{room}/consume/{subscriber}").compatible());
     public static final CommandSpec READ = ON_ROOM.read(
-                    "stream.read", "Returns a page of a room's events, and can wait for them.")
+                    "stream.read", "Returns a page of a room's events, with optional long polling.")
             .takes(optional(
                     FROM,
                     CommonCommandFields.LIMIT,
@@ -252,7 +252,7 @@ public final class StreamDescriptors {
             .redisOnly("XREVRANGE", -4, KeySpec.ONE)
             .countedAs("consume");
     public static final CommandSpec XREAD = ALL.read(
-                    "stream.xread", "Returns the events after an id, and can wait for them.")
+                    "stream.xread", "Returns the events after an id, with optional long polling.")
             .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .countedAs("consume")
             .with(CommandTrait.WAITS);
@@ -292,26 +292,26 @@ public final class StreamDescriptors {
                     optional(INTERNAL_NAMES),
                     CommonCommandFields.COUNT)
             .at(CommandRoute.get("/stream/list").compatible());
-    public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their figures.")
+    public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their statistics.")
             .takes(optional(CommonCommandFields.PREFIX), CommonCommandFields.PAGING)
             .answers(pageOf(ROOM_INFO, "The rooms."))
             .countedAs("list")
             .at(CommandRoute.get("/api/v1/streams"));
     public static final CommandSpec INFO = ON_ROOM.read(
-                    "stream.info", "Returns the settings and the figures of a room.")
+                    "stream.info", "Returns the settings and the statistics of a room.")
             .answers(ROOM_INFO)
             .countedAs("stats")
             .at(CommandRoute.get("/api/v1/streams/{room}"));
-    public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns figures about a room.")
+    public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns statistics for a room.")
             .answers(
                     NAME,
                     MESSAGE_COUNT,
                     MIN_OFFSET,
                     MAX_OFFSET,
-                    integer("subscriber_count", "A figure of the published protocol."),
+                    integer("subscriber_count", "A statistic of the hivellm/synap-compatible API."),
                     integer("total_published", "The number of events that were ever appended."),
-                    integer("total_consumed", "A figure of the published protocol."),
-                    integer("dropped", "A figure of the published protocol."),
+                    integer("total_consumed", "A statistic of the hivellm/synap-compatible API."),
+                    integer("dropped", "A statistic of the hivellm/synap-compatible API."),
                     CommonCommandFields.CREATED_AT,
                     GENERATION)
             .at(CommandRoute.get("/stream/{room}/stats").compatible());

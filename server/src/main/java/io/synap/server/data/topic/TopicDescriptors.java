@@ -57,9 +57,9 @@ public final class TopicDescriptors {
                     "num_partitions", "The number of partitions; at most limits.partitions_max. It cannot be changed.")
             .atLeast(1);
     private static final Field REPLICATION_FACTOR =
-            integer("replication_factor", "Accepted for the published protocol; it has no effect.");
+            integer("replication_factor", "Accepted for the hivellm/synap-compatible API; it has no effect.");
     public static final Field RETENTION_POLICY =
-            map("retention_policy", ANY, "The retention in the form of the published protocol.");
+            map("retention_policy", ANY, "The retention in the form of the hivellm/synap-compatible API.");
     private static final Field GROUP_ID = string("group_id", "The name of the group.");
     private static final Field COMMIT_OFFSET = StreamDescriptors.OFFSET.about("The offset of the next event to read.");
     public static final Field TO =
@@ -69,7 +69,7 @@ public final class TopicDescriptors {
     private static final FieldSchema PARTITION_OFFSET = type("PartitionOffset", PARTITION_ID, StreamDescriptors.OFFSET);
     private static final FieldSchema SESSION_TIMEOUT = optional(SESSION_TIMEOUT_MS, SESSION_TIMEOUT_SECS);
     public static final Field COMMIT_OFFSETS =
-            array("offsets", PARTITION_OFFSET, "Several offsets, in place of partition_id and offset.");
+            array("offsets", PARTITION_OFFSET, "Several offsets, instead of partition_id and offset.");
     private static final FieldSchema TOPIC_EVENT = type(
             "TopicEvent",
             StreamDescriptors.STORED_EVENT,
@@ -130,23 +130,23 @@ public final class TopicDescriptors {
                     RETENTION,
                     COMPACTION,
                     RETENTION_POLICY,
-                    integer("segment_bytes", "Accepted for the published protocol; it has no effect.")))
+                    integer("segment_bytes", "Accepted for the hivellm/synap-compatible API; it has no effect.")))
             .answers(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
             .at(post("/api/v1/topics/{topic}").status(201))
             .at(post("/topics/{topic}").compatible());
     public static final CommandSpec TOPIC_PUBLISH = ON_TOPIC.write(
-                    "topic.publish", "Appends an event, or several in one step, to a topic.")
+                    "topic.publish", "Appends an event, or several atomically, to a topic.")
             .takes(
                     optional(StreamDescriptors.EVENT_TYPE),
                     StreamDescriptors.NEW_EVENT,
                     optional(
                             PARTITION_ID,
-                            array("events", NEW_TOPIC_EVENT, "Several events, in place of the other fields.")))
+                            array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
             .answers(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
             .at(PUBLISH_ROUTE)
             .at(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
-                    "topic.consume", "Returns the events of a partition, and can wait for them.")
+                    "topic.consume", "Returns the events of a partition, with optional long polling.")
             .takes(
                     PARTITION_ID,
                     optional(StreamDescriptors.FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
@@ -165,7 +165,7 @@ public final class TopicDescriptors {
                     "topic.unsubscribe", "Ends a subscription to a partition.")
             .flagged(RedisCommandFlag.LOADING);
     public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
-                    "topic.stats", "Returns the settings and the figures of a topic.")
+                    "topic.stats", "Returns the settings and the statistics of a topic.")
             .answers(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
             .at(get("/api/v1/topics/{topic}"))
             .at(get("/topics/{topic}/stats").compatible());
@@ -212,7 +212,7 @@ public final class TopicDescriptors {
                     GENERATION,
                     optional(flag(
                             "rebalanced",
-                            "Whether the member's generation has passed. Then it must get its" + " assignment again.")))
+                            "Whether the member's generation is stale. Then it must get its" + " assignment again.")))
             .retried(RetrySafety.FREELY)
             .at(post("/api/v1/consumer-groups/{group}/members/{member}/heartbeat"))
             .at(post("/api/v1/streams/{room}/groups/{group}/members/{member}/heartbeat"))

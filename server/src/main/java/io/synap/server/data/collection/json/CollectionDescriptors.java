@@ -143,7 +143,7 @@ public final class CollectionDescriptors {
 
     private static CommandSpec stats(CommandFamily family, String prefix, String things) {
         return ALL.in(family)
-                .read(prefix + ".stats", "Returns figures about all " + things + ".")
+                .read(prefix + ".stats", "Returns statistics for all " + things + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
                 .at(CommandRoute.get("/" + prefix + "/stats").compatible());
     }

@@ -37,7 +37,7 @@ public final class TransactionDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KEY);
 
     static final CommandSpec TRANSACTION_RUN = execution(
-                    "run", "Executes several commands as one, if the watched keys are unchanged.")
+                    "run", "Executes several commands atomically, if the watched keys are unchanged.")
             .takes(COMMANDS, optional(WATCH, WATCH_ROOMS))
             .retried(RetrySafety.IN_SESSION)
             .at(post("/api/v1/transactions"));

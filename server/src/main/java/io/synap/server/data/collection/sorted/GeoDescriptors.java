@@ -11,13 +11,13 @@ import io.synap.protocol.command.KeySpec;
 public final class GeoDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.GEO);
 
-    static final CommandSpec GEOADD = ALL.write("geospatial.geoadd", "Adds members with their positions.")
+    static final CommandSpec GEOADD = ALL.write("geospatial.geoadd", "Adds members with their coordinates.")
             .redisOnly("GEOADD", -5, KeySpec.ONE, DENYOOM);
     static final CommandSpec GEOPOS =
-            ALL.read("geospatial.geopos", "Returns the positions of members.").redisOnly("GEOPOS", -2, KeySpec.ONE);
+            ALL.read("geospatial.geopos", "Returns the coordinates of members.").redisOnly("GEOPOS", -2, KeySpec.ONE);
     static final CommandSpec GEODIST = ALL.read("geospatial.geodist", "Returns the distance between two members.")
             .redisOnly("GEODIST", -4, KeySpec.ONE);
-    static final CommandSpec GEOHASH = ALL.read("geospatial.geohash", "Returns the positions of members as geohashes.")
+    static final CommandSpec GEOHASH = ALL.read("geospatial.geohash", "Returns the coordinates of members as geohashes.")
             .redisOnly("GEOHASH", -2, KeySpec.ONE);
     static final CommandSpec GEOSEARCH = ALL.read("geospatial.geosearch", "Returns the members in a circle or box.")
             .redisOnly("GEOSEARCH", -7, KeySpec.ONE);
