@@ -24,7 +24,8 @@ public final class CommonCommandFields {
             integer("credit", "How many events the server may send.").range(0, Integer.MAX_VALUE);
 
     public static final Field PREFIX = string("prefix", "Only names that start with this.");
-    public static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
+    public static final Field LIMIT = integer(
+                    "limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
     public static final Field CURSOR = string("cursor", "The cursor of the previous page.");
     public static final FieldSchema PAGING = FieldSchema.optional(LIMIT, CURSOR);

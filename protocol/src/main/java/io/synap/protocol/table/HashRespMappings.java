@@ -65,8 +65,7 @@ final class HashRespMappings {
             "fields", "The values by their fields, or a list of objects with field and value.");
     private static final Argument INTEGER_INCREMENT =
             RespArgumentType.INTEGER.named("increment", "The number to add; 1 if it is absent.");
-    private static final Argument TTL =
-            RespArgumentType.INTEGER.named("ttl", "The TTL of the fields, in seconds.");
+    private static final Argument TTL = RespArgumentType.INTEGER.named("ttl", "The TTL of the fields, in seconds.");
     private static final Argument TTL_MS =
             RespArgumentType.INTEGER.named("ttl_ms", "The TTL of the fields, in milliseconds.");
     private static final Argument EXPIRE_AT =

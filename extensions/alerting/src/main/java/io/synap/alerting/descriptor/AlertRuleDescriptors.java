@@ -44,8 +44,8 @@ public final class AlertRuleDescriptors {
     public static final Field WINDOW_MS = integer("window_ms", "How far the condition looks back.");
     public static final Field THRESHOLD = number(
             "threshold",
-            "A rate fires above it; the other types compare each group with it. For the server's own statistics, 0 stands"
-                    + " for the threshold in its settings.");
+            "A rate fires above it; the other types compare each group with it. For the server's own statistics, 0"
+                    + " stands for the threshold in its settings.");
     public static final Field SENSITIVITY = string("sensitivity", "For anomaly: low, medium or high.");
     public static final Field QUERY = string("query", "For query: a metric query in LogQL.");
     public static final Field OPERATOR = string("operator", "For query and requests: gt, gte, lt, lte, eq or ne.");

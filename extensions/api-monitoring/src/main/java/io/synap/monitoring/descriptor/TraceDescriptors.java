@@ -26,8 +26,8 @@ public final class TraceDescriptors {
     public static final Field FROM =
             string("from", "Only nodes from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");
     public static final Field TO = string("to", "Only nodes before this time.");
-    public static final Field LIMIT =
-            integer("limit", "The maximum number of nodes of each kind; 200 by default.").range(1, 1000);
+    public static final Field LIMIT = integer("limit", "The maximum number of nodes of each kind; 200 by default.")
+            .range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
                     "timeout_ms", "The time for each search in a source; 2,000 by default.")
             .range(1, 30_000);

@@ -19,8 +19,8 @@ public final class ExtensionCommandFields {
     public static final Field ORDER_BY = string("order_by", "The field by which the items are ordered.");
     public static final Field ORDER =
             string("order", "The direction of the order.").oneOf("asc", "desc");
-    public static final Field LIMIT =
-            integer("limit", "The maximum number of items per page; 100 by default.").range(1, 1000);
+    public static final Field LIMIT = integer("limit", "The maximum number of items per page; 100 by default.")
+            .range(1, 1000);
     public static final Field CURSOR = string("cursor", "The cursor of the previous page.");
     public static final Field FROM =
             string("from", "Only entries from this time on: milliseconds, or a time such as 2026-01-31T12:00:00Z.");

@@ -32,7 +32,8 @@ public final class JobTypeDescriptors {
     public static final Field TIMEOUT_MS = integer(
                     "timeout_ms", "The time that a worker or a webhook has for an attempt.")
             .range(100, Duration.ofHours(12));
-    public static final Field CONCURRENCY = integer("concurrency", "The maximum number of calls of the webhook at the same time.");
+    public static final Field CONCURRENCY =
+            integer("concurrency", "The maximum number of calls of the webhook at the same time.");
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =

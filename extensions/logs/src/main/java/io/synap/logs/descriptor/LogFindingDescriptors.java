@@ -38,8 +38,8 @@ public final class LogFindingDescriptors {
     private static final Field FINDING_SOURCE =
             string("source", "The source, if all its records have the same.").orNull();
     private static final Field RECORDS = integer("records", "The number of its records.");
-    public static final Field FINDING_LIMIT =
-            integer("limit", "The maximum number of bottlenecks; 20 by default.").range(1, 500);
+    public static final Field FINDING_LIMIT = integer("limit", "The maximum number of bottlenecks; 20 by default.")
+            .range(1, 500);
     public static final Field SENSITIVITY = string("sensitivity", "The detection sensitivity; medium by default.")
             .oneOf("low", "medium", "high");
     public static final Field KINDS =
@@ -53,7 +53,8 @@ public final class LogFindingDescriptors {
             .range(0, Duration.ofDays(366));
     public static final Field SESSION =
             string("session", "What names a session: trace_id, which is the default, thread, or an attribute.");
-    public static final Field LIMIT = integer("limit", "The maximum number of findings, pairs or entries; 100 by default.")
+    public static final Field LIMIT = integer(
+                    "limit", "The maximum number of findings, pairs or entries; 100 by default.")
             .range(1, 1000);
     public static final Field TIMEOUT_MS = integer(
                     "timeout_ms", "After this time the reply is made from the latest records; 10,000 by default.")

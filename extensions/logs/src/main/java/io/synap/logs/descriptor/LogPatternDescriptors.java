@@ -128,8 +128,7 @@ public final class LogPatternDescriptors {
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
     public static final CommandSpec FIND_PATTERNS = ALL.read(
-                    "logs.find_patterns",
-                    "Finds the patterns that answer a question, by keyword and semantic search.")
+                    "logs.find_patterns", "Finds the patterns that answer a question, by keyword and semantic search.")
             .takes(QUESTION, optional(PATTERN_LIMIT))
             .answers(
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),

@@ -340,8 +340,7 @@ public final class ServerCommandDescriptors {
     static final CommandSpec PAGE = route(Permission.READ, "server.page", "Returns a web page, or one of its files.")
             .withoutLogin()
             .pathVariables(string("file", "The name of the file."));
-    static final CommandSpec OPENAPI = route(
-                    Permission.READ, "server.openapi", "Returns the OpenAPI document.")
+    static final CommandSpec OPENAPI = route(Permission.READ, "server.openapi", "Returns the OpenAPI document.")
             .withoutLogin();
     static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
             .withoutLogin()

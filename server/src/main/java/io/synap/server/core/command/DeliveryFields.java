@@ -19,7 +19,8 @@ public final class DeliveryFields {
     // Arguments.
     public static final Field FORCE = flag("force", "Delete it although it is internal.");
     public static final Field DEAD_LETTERS_MAX = integer(
-                    "dead_letters_max", "The maximum number of dead letters; the oldest are removed first. With 0 none is kept.")
+                    "dead_letters_max",
+                    "The maximum number of dead letters; the oldest are removed first. With 0 none is kept.")
             .range(0, Integer.MAX_VALUE);
     public static final Field CONSUMER = string("consumer", "The name of the consumer.");
     public static final Field NO_ACK = flag("no_ack", "Count it as acknowledged when it is delivered.");

@@ -39,7 +39,8 @@ final class KvFields {
     static final Field EXPIRE_AT_MS = integer("expire_at_ms", "The time of expiry.");
     static final Field AT = integer("at", "The time of expiry, in seconds since 1970.");
     static final Field AT_MS = integer("at_ms", "The time of expiry.");
-    static final Field EXPIRY = map("expiry", JsonType.ANY, "The expiry in the form of the hivellm/synap-compatible API.");
+    static final Field EXPIRY =
+            map("expiry", JsonType.ANY, "The expiry in the form of the hivellm/synap-compatible API.");
     static final Field NX = flag("nx", "Only if the key is absent.");
     static final Field XX = flag("xx", "Only if the key exists.");
     static final Field KEEP_TTL = flag("keep_ttl", "Keep the TTL that the key has.");

@@ -133,8 +133,7 @@ public final class QueueDescriptors {
             .at(CommandRoute.post("/queue/{queue}/publish")
                     .compatible()
                     .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
-    static final CommandSpec MPUBLISH = ON_QUEUE.write(
-                    "queue.mpublish", "Adds several messages to a queue atomically.")
+    static final CommandSpec MPUBLISH = ON_QUEUE.write("queue.mpublish", "Adds several messages to a queue atomically.")
             .takes(QueueFields.MESSAGES)
             .answers(QueueFields.PUBLISHED_MESSAGES)
             .retried(RetrySafety.IN_SESSION)
@@ -302,8 +301,7 @@ public final class QueueDescriptors {
             .redis("QREDRIVE", -2, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
                     .about("Publish dead letters again: some by ID, or all that match."));
-    static final CommandSpec REDRIVESTATE = INSPECT.read(
-                    "queue.redrivestate", "Returns the progress of a redrive.")
+    static final CommandSpec REDRIVESTATE = INSPECT.read("queue.redrivestate", "Returns the progress of a redrive.")
             .answers(DeliveryFields.REDRIVE_STATE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops a redrive.")

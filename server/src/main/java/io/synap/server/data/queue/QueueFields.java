@@ -52,8 +52,8 @@ final class QueueFields {
                     "ordering_key", "Of the messages with the same key, only the oldest can be received.")
             .range(1, 256);
     static final Field MESSAGE_ID = string("message_id", "The id of the message: 1, 2, 3, … in each queue.");
-    static final Field MAX =
-            integer("max", "The maximum number of messages to receive; 1 by default.").atLeast(1);
+    static final Field MAX = integer("max", "The maximum number of messages to receive; 1 by default.")
+            .atLeast(1);
     static final Field TYPE =
             string("type", "The form of payloads in the response.").oneOf("text", "bytes", "base64");
     static final Field LEASE_MS = setting(
@@ -63,15 +63,19 @@ final class QueueFields {
     static final Field ID = string("id", "The id of the message. To settle a delivery, its receipt is safer.");
     static final Field DELAY_SECS = integer("delay_secs", "The delay in seconds, instead of delay_ms.");
     static final Field REQUEUE = flag("requeue", "With false the message becomes a dead letter.");
-    static final Field MAX_DEPTH = setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
-    static final Field MAX_BYTES = setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
+    static final Field MAX_DEPTH =
+            setting(QueueSetting.MAX_DEPTH, "max_depth", "The maximum number of messages; 0 for no limit.");
+    static final Field MAX_BYTES =
+            setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
     static final Field OVERFLOW = string(
                     "overflow", "Whether a full queue refuses new messages, or makes the oldest dead letters.")
             .oneOf("reject", "drop_oldest");
     static final Field DEFAULT_PRIORITY =
             setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
     static final Field PREFETCH = setting(
-            QueueSetting.PREFETCH, "prefetch", "The maximum number of unacknowledged messages of a consumer; 0 for no limit.");
+            QueueSetting.PREFETCH,
+            "prefetch",
+            "The maximum number of unacknowledged messages of a consumer; 0 for no limit.");
     static final Field MESSAGE_TTL_MS =
             setting(QueueSetting.MESSAGE_TTL_MILLIS, "message_ttl_ms", "The TTL of messages; 0 for no limit.");
     static final Field DEDUP_WINDOW_MS =

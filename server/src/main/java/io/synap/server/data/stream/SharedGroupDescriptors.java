@@ -59,7 +59,8 @@ public final class SharedGroupDescriptors {
             integer("backoff_max_ms", "The longest backoff.").range(0, MILLIS_MAX);
     public static final Field PROTECTS_EVENTS =
             flag("protects_events", "Retention keeps an event until the group is done with it.");
-    public static final Field PENDING_MAX = integer("pending_max", "The maximum number of events that are delivered and not acknowledged.")
+    public static final Field PENDING_MAX = integer(
+                    "pending_max", "The maximum number of events that are delivered and not acknowledged.")
             .atLeast(1);
     public static final Field STRATEGY = string("strategy", "How an exclusive group assigns the partitions.")
             .oneOf("round_robin", "range", "sticky");
@@ -78,7 +79,8 @@ public final class SharedGroupDescriptors {
 
     // Members of results.
     public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
-    private static final Field PENDING = integer("pending", "The number of events that are delivered and not acknowledged.");
+    private static final Field PENDING =
+            integer("pending", "The number of events that are delivered and not acknowledged.");
     private static final Field STATE = string("state", "The state of the delivery or the group.");
     public static final Field MEMBER_COUNT = integer("member_count", "The number of members.");
     private static final Field COMMITTED_PARTITIONS =
@@ -227,7 +229,12 @@ public final class SharedGroupDescriptors {
             .needs(Permission.READ)
             .takes(
                     DeliveryFields.CONSUMER,
-                    optional(integer("limit", "The maximum number of events to receive.").atLeast(1), LEASE_MS, NO_ACK, WAIT_MS))
+                    optional(
+                            integer("limit", "The maximum number of events to receive.")
+                                    .atLeast(1),
+                            LEASE_MS,
+                            NO_ACK,
+                            WAIT_MS))
             .answers(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
@@ -287,8 +294,7 @@ public final class SharedGroupDescriptors {
             .answers(DeliveryFields.REDRIVE_STATE)
             .countedAs("redrive")
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
-    public static final CommandSpec REDRIVE_STOP = ON_GROUP.write(
-                    "stream.redrive_stop", "Stops a redrive.")
+    public static final CommandSpec REDRIVE_STOP = ON_GROUP.write("stream.redrive_stop", "Stops a redrive.")
             .answers(CommonCommandFields.SUCCESS)
             .retried(RetrySafety.FREELY)
             .countedAs("redrive")

@@ -65,10 +65,11 @@ public final class StreamDescriptors {
     public static final Field REVERSE = flag("reverse", "Read from newer to older events.");
     public static final Field CORRELATION_ID = string("correlation_id", "Only events with this correlation id.");
     public static final Field EVENT_CURSOR = string("cursor", "Continue after this cursor.");
-    public static final Field RETENTION_COUNT =
-            integer("count", "The maximum number of events; null or 0 for no limit.").orNull();
-    public static final Field BYTES =
-            integer("bytes", "The maximum number of bytes; null or 0 for no limit.").orNull();
+    public static final Field RETENTION_COUNT = integer(
+                    "count", "The maximum number of events; null or 0 for no limit.")
+            .orNull();
+    public static final Field BYTES = integer("bytes", "The maximum number of bytes; null or 0 for no limit.")
+            .orNull();
     public static final Field AGE_MS =
             integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
     public static final Field COMPACTION = string(

@@ -130,9 +130,13 @@ final class CommandDocsGenerator {
         if (!command.routes().isEmpty()) {
             out.append(command.routes().stream()
                     .map(CommandDocsGenerator::route)
-                    .collect(joining(", ", command.isNamed() ? "- Routes: " : "- Routes (not callable by name): ", "\n")));
+                    .collect(joining(
+                            ", ", command.isNamed() ? "- Routes: " : "- Routes (not callable by name): ", "\n")));
         }
-        out.append(DISPATCHERS.contains(command.name()) ? "- Permission and retry: as for the command that it executes\n" : "- Permission: %s\n- Retry: %s\n".formatted(permission(command), retry(command)))
+        out.append(
+                        DISPATCHERS.contains(command.name())
+                                ? "- Permission and retry: as for the command that it executes\n"
+                                : "- Permission: %s\n- Retry: %s\n".formatted(permission(command), retry(command)))
                 .append(table("argument", command.arguments("")))
                 .append(table("reply", command.answers()));
         command.routes().forEach(route -> appendDifferences(command, route));
@@ -142,9 +146,8 @@ final class CommandDocsGenerator {
         FieldSchema arguments = command.arguments(route.template());
         FieldSchema query = route.queryOf(command);
         FieldSchema body = route.requestOf(command);
-        String tables = query.and(body).names().equals(arguments.names())
-                ? ""
-                : table("query", query) + table("body", body);
+        String tables =
+                query.and(body).names().equals(arguments.names()) ? "" : table("query", query) + table("body", body);
         String reply = table("reply", route.responseOf(command));
         if (!reply.equals(table("reply", command.answers()))) {
             tables += reply;
@@ -156,7 +159,8 @@ final class CommandDocsGenerator {
 
     private static String route(CommandRoute route) {
         return "`%s %s`%s"
-                .formatted(route.method(), route.template(), route.dialect() == ApiDialect.SHORT ? " (compatible)" : "");
+                .formatted(
+                        route.method(), route.template(), route.dialect() == ApiDialect.SHORT ? " (compatible)" : "");
     }
 
     private static String permission(CommandSpec command) {
@@ -187,13 +191,16 @@ final class CommandDocsGenerator {
             return "\nReply: " + type(schema) + "\n";
         }
         addRows(rows, "", value == null ? schema : value.type());
-        return rows.isEmpty() ? "" : "\n| %s | type | description |\n|---|---|---|\n%s".formatted(heading, String.join("", rows));
+        return rows.isEmpty()
+                ? ""
+                : "\n| %s | type | description |\n|---|---|---|\n%s".formatted(heading, String.join("", rows));
     }
 
     /** Anonymous objects have no table of their own, so their fields follow their parent. */
     private void addRows(List<String> rows, String prefix, JsonType type) {
         switch (type) {
-            case FieldSchema schema when prefix.isEmpty() || schema.typeName().isEmpty() -> {
+            case FieldSchema schema
+            when prefix.isEmpty() || schema.typeName().isEmpty() -> {
                 for (Field field : schema.fields()) {
                     String name = prefix.isEmpty() ? field.name() : prefix + "." + field.name();
                     rows.add(row("`" + name + (field.required() ? "`" : "?`"), field));
@@ -215,13 +222,15 @@ final class CommandDocsGenerator {
         return switch (type) {
             case JsonType.Scalar scalar -> scalar.kind();
             case JsonType.Range range ->
-                range.kind() + (range.kind().equals("string") ? ", length " : ", ")
+                range.kind()
+                        + (range.kind().equals("string") ? ", length " : ", ")
                         + (range.max() == Long.MAX_VALUE ? "≥ " + range.min() : range.min() + " to " + range.max());
             case JsonType.Choice choice ->
                 choice.equals(JsonType.ERROR_CODE) ? "error code" : "`" + String.join("`, `", choice.values()) + "`";
             case JsonType.ArrayOf array -> "array of " + type(array.items());
             case JsonType.MapOf map -> "map of " + type(map.values());
-            case JsonType.AnyOf any -> any.alternatives().stream().map(this::type).collect(joining(" or "));
+            case JsonType.AnyOf any ->
+                any.alternatives().stream().map(this::type).collect(joining(" or "));
             case FieldSchema schema -> schema.typeName().isEmpty() ? "object" : link(schema);
         };
     }

@@ -33,7 +33,8 @@ final class CommandDocsGeneratorTest {
 
     @Test
     void commandShowsItsRoutesPermissionRetryRuleAndFields() {
-        assertThat(CommandDocsGenerator.pages(List.of(CommandCatalogue.get("topic.create"))).get("topic.md"))
+        assertThat(CommandDocsGenerator.pages(List.of(CommandCatalogue.get("topic.create")))
+                        .get("topic.md"))
                 .containsSubsequence(
                         "## topic.create",
                         "`POST /api/v1/topics/{topic}`, `POST /topics/{topic}` (compatible)",

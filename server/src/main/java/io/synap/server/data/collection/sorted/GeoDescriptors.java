@@ -17,7 +17,8 @@ public final class GeoDescriptors {
             ALL.read("geospatial.geopos", "Returns the coordinates of members.").redisOnly("GEOPOS", -2, KeySpec.ONE);
     static final CommandSpec GEODIST = ALL.read("geospatial.geodist", "Returns the distance between two members.")
             .redisOnly("GEODIST", -4, KeySpec.ONE);
-    static final CommandSpec GEOHASH = ALL.read("geospatial.geohash", "Returns the coordinates of members as geohashes.")
+    static final CommandSpec GEOHASH = ALL.read(
+                    "geospatial.geohash", "Returns the coordinates of members as geohashes.")
             .redisOnly("GEOHASH", -2, KeySpec.ONE);
     static final CommandSpec GEOSEARCH = ALL.read("geospatial.geosearch", "Returns the members in a circle or box.")
             .redisOnly("GEOSEARCH", -7, KeySpec.ONE);
