@@ -86,6 +86,18 @@ public final class IdempotencySessionStore implements DataTypeStore {
         repeats.add(1);
     }
 
+    /** Whether a result of this request is remembered. */
+    public boolean remembers(IdempotencySessionId id, long number) {
+        IdempotencySession session = table.find(id.high(), id.low());
+        return session != null && session.results.find(result -> IdempotentResult.number(result) == number) != 0;
+    }
+
+    /** Whether a request with a higher number was executed. */
+    public boolean hasExecutedAfter(IdempotencySessionId id, long number) {
+        IdempotencySession session = table.find(id.high(), id.low());
+        return session != null && !session.isBeyond(number, Integer.MAX_VALUE);
+    }
+
     /** Checks an operation with IN_SESSION before it, or its batch, is executed. */
     public RequestStatus requestStatus(long operation) {
         return requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX);

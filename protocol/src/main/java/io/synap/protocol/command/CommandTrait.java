@@ -14,8 +14,10 @@ public enum CommandTrait {
     RETURNS_DATA,
     /** A follower forwards it to the leader, although it is about the server and does not write. */
     ON_LEADER,
-    /** It opens or ends a subscription that a follower serves from its own data. */
+    /** It logs in, or opens or ends a subscription. A follower executes it for its own connections, after a fence. */
     ON_MEMBER,
+    /** It opens a subscription that only the leader serves. */
+    LEADER_SUBSCRIPTION,
     /** A member without a leader answers it, if the client accepts stale reads. */
     SIGN_IN,
     /** Its routes accept {@code Prefer: respond-async}. */

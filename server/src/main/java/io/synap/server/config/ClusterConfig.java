@@ -48,6 +48,12 @@ public record ClusterConfig(
                 range = "0..2147483647",
                 about = "Seconds that a voter must be unreachable before this spare replaces it; at least 5 are "
                         + "used. 0: never.")
-        int replaceAfterSeconds) {
+        int replaceAfterSeconds,
+
+        @Setting(
+                value = "leader",
+                about = "Who answers reads of keys and rooms: the leader, or this member once it has applied the"
+                        + " leader's writes. Both are linearizable.")
+        ReadLocation reads) {
     static final String NAME = "[a-z0-9][a-z0-9-]{0,62}";
 }

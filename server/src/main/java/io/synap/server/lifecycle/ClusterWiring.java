@@ -7,6 +7,7 @@ import io.synap.replication.raft.MemberDataQuarantine;
 import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationSecret;
+import io.synap.server.cluster.forwarding.MemberLinkMetrics;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.membership.ClusterMetrics;
 import io.synap.server.cluster.membership.MemberFullSync;
@@ -100,6 +101,8 @@ public final class ClusterWiring {
             ShardGroupWiring features)
             throws IOException {
         Map<String, String> limits = limits(config);
+        telemetry.add(new MemberLinkMetrics(
+                Objects.requireNonNull(storage.node().leadership()).links()));
         ReplicatedLog replicatedLog = storage.replicatedLog();
         if (replicatedLog == null) {
             MemberFullSync copy = new MemberFullSync(
@@ -109,7 +112,7 @@ public final class ClusterWiring {
                     storage,
                     () -> setup(storage.node(), limits),
                     ports.get(),
-                    copies::sourceToken,
+                    copies,
                     restart);
             copy.start();
             // It copies the data of a member that has a leader.

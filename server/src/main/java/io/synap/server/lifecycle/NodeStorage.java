@@ -27,6 +27,7 @@ import io.synap.replication.snapshot.SnapshotOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.PersistenceConfig;
+import io.synap.server.config.ReadLocation;
 import io.synap.server.config.ReadProof;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.limit.TransactionSizeLimit;
@@ -117,7 +118,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 settle(persistence, following, engine);
             }
             if (config.cluster().enabled()) {
-                node.joinCluster(new LeaderTracker(config.cluster().node(), random));
+                LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
+                leadership.links().servesReads(config.cluster().reads() == ReadLocation.MEMBER);
+                node.joinCluster(leadership);
             }
             node.become(replicatedLog == null ? role(following, engine) : ReplicationRole.REPLICA);
             followLevel(node, persistence);

@@ -8,12 +8,15 @@ import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLink;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.completion.CompletionRoomSettings;
 import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamGauges;
+import io.synap.server.data.stream.subscription.RoomCreationHandler;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
 import io.synap.server.data.topic.TopicMetrics;
 import java.util.concurrent.TimeUnit;
@@ -44,6 +47,14 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
                 audience,
                 present,
                 name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
+        LeaderTracker cluster = storage.node().leadership();
+        if (cluster != null) {
+            cluster.links()
+                    .asLeader()
+                    .handle(
+                            MemberLink.Kind.CREATE_ROOM,
+                            new RoomCreationHandler(storage.node(), RespWiring.streams(config), live));
+        }
         telemetry.add(families -> {
             if (present.total() > 0) {
                 families.gauge(

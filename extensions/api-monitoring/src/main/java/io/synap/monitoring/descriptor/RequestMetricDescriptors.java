@@ -19,6 +19,7 @@ import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.logs.descriptor.LogCommandFields;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
@@ -151,7 +152,8 @@ public final class RequestMetricDescriptors {
             .takes(optional(METRIC_PROJECT), filters(PROGRESS), METRIC_LIST_OPTIONS)
             .answers(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
-    public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.");
+    public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.")
+            .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private RequestMetricDescriptors() {}
 }

@@ -26,6 +26,7 @@ import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -247,7 +248,8 @@ public final class LogAnalysisDescriptors {
             .at(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics"));
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
-            .answers(LogCommandFields.SHIPPER_RESPONSE);
+            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private LogAnalysisDescriptors() {}
 }

@@ -30,6 +30,7 @@ import io.synap.extension.command.ExtensionDescriptorFactory;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.JsonType;
@@ -206,11 +207,13 @@ public final class LogSearchDescriptors {
             .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
-            .answers(LogCommandFields.SHIPPER_RESPONSE);
+            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .with(CommandTrait.LEADER_SUBSCRIPTION);
     public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
             .flagged(RedisCommandFlag.LOADING)
             .counts(RateLimitClass.EXPENSIVE)
-            .answers(LogCommandFields.SHIPPER_RESPONSE);
+            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .with(CommandTrait.ON_MEMBER);
 
     private LogSearchDescriptors() {}
 }

@@ -15,8 +15,10 @@ import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,6 +58,12 @@ public final class LeaderRouter {
     private final Context context;
     /** The requests in flight, with their leaders. */
     private final Map<Runnable, Server> inFlight = new HashMap<>();
+    /** How long requests in flight may outlast a leadership transfer. */
+    private final Map<Runnable, Long> graceMillis = new HashMap<>();
+
+    /** The requests that wait for a leader, by their timers. */
+    private final Map<Long, Runnable> waiting = new LinkedHashMap<>();
+
     /** When each group was last seen with a leader. */
     private final Map<Integer, Long> ledNanos = new HashMap<>();
 
@@ -70,8 +78,28 @@ public final class LeaderRouter {
         if (leadership != null) {
             leadership.onLeader(name -> context.runOnContext(changed -> endOthers(ShardGroupTopology.OWN, name)));
             node.groups().onLeader(leader -> context.runOnContext(changed -> endOthers(leader.group(), leader.name())));
+            Runnable wake = () -> context.runOnContext(changed -> wakeWaiting());
+            leadership.onChange(wake);
+            node.onServingChange(0, wake);
             vertx.setPeriodic(SWEEP_MILLIS, timer -> sweep(leadership, System.nanoTime()));
         }
+    }
+
+    private void wakeWaiting() {
+        List<Runnable> all = List.copyOf(waiting.values());
+        waiting.keySet().forEach(vertx::cancelTimer);
+        waiting.clear();
+        all.forEach(Runnable::run);
+    }
+
+    /** Runs a retry when the leader changes, or after a pause. */
+    private void retry(Runnable attempt) {
+        waiting.put(
+                vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> {
+                    waiting.remove(timer);
+                    attempt.run();
+                }),
+                attempt);
     }
 
     private void endOthers(int group, String leader) {
@@ -80,7 +108,7 @@ public final class LeaderRouter {
 
     /** Ends what groups have not answered, if they have had no leader for some time. */
     private void sweep(LeaderTracker leadership, long nowNanos) {
-        if (leadership.otherLeader() != null) {
+        if (leadership.otherLeader() != null || !node.isBehindLeader()) {
             ledNanos.put(ShardGroupTopology.OWN, nowNanos);
         }
         for (int group : node.groups().others()) {
@@ -100,8 +128,25 @@ public final class LeaderRouter {
                 .filter(each -> lost.test(each.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
-        ends.forEach(inFlight::remove);
-        ends.forEach(Runnable::run);
+        ends.forEach(this::endAfterGrace);
+    }
+
+    private void endAfterGrace(Runnable end) {
+        Server leader = inFlight.get(end);
+        Long grace = graceMillis.get(end);
+        Runnable abort = () -> {
+            if (remove(end)) {
+                end.run();
+            }
+        };
+        if (leader == null
+                || grace == null
+                || !Objects.requireNonNull(node.leadership()).hasResigned(leader.name())) {
+            abort.run();
+        } else if (grace > 0) {
+            graceMillis.put(end, 0L);
+            vertx.setTimer(grace, timer -> abort.run());
+        }
     }
 
     /**
@@ -110,7 +155,11 @@ public final class LeaderRouter {
      * @param request is executed here if that is the own group
      */
     public void find(int shard, Request request) {
-        poll(shard, request, deadline());
+        if (shard == ShardGroupTopology.LEADER) {
+            find(request);
+        } else {
+            poll(shard, request, deadline());
+        }
     }
 
     private void poll(int shard, Request request, long deadline) {
@@ -132,7 +181,7 @@ public final class LeaderRouter {
     private void poll(Request request, long deadline) {
         LeaderTracker leadership = node.leadership();
         Server leader = leadership == null ? null : leadership.otherLeader();
-        Runnable again = () -> vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> poll(request, deadline));
+        Runnable again = () -> retry(() -> poll(request, deadline));
         decide(request, node.role() == ReplicationRole.PRIMARY, leader, again, deadline);
     }
 
@@ -185,6 +234,14 @@ public final class LeaderRouter {
         });
     }
 
+    /** As {@link #add(Runnable, Server)}. A leader that has transferred its leadership may still answer for this long. */
+    public void add(Runnable end, Server leader, long afterTransferMillis) {
+        if (leader.group() == ShardGroupTopology.OWN) {
+            graceMillis.put(end, afterTransferMillis);
+        }
+        add(end, leader);
+    }
+
     /** Adds what a leader has to answer, with what ends it without a response. */
     public void add(Runnable end, Server leader) {
         inFlight.put(end, leader);
@@ -200,6 +257,7 @@ public final class LeaderRouter {
 
     /** Removes what a leader has answered; returns false if it was ended before. */
     public boolean remove(Runnable end) {
+        graceMillis.remove(end);
         return inFlight.remove(end) != null;
     }
 }

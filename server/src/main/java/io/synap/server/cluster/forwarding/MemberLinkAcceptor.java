@@ -1,6 +1,7 @@
 package io.synap.server.cluster.forwarding;
 
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.MemberLinks;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
@@ -28,7 +29,15 @@ public final class MemberLinkAcceptor {
     public void accept(NetSocket socket, String member) {
         MemberLinks.Side side =
                 Objects.requireNonNull(node.leadership()).links().asLeader();
-        MemberLinkSocket link = new MemberLinkSocket(socket, context, member, side);
+        // Vert.x would wait until the member has read everything.
+        Runnable abort = () -> {
+            var _ = VertxInternals.handlerContext(socket)
+                    .pipeline()
+                    .firstContext()
+                    .close();
+        };
+        MemberLinkSocket link =
+                new MemberLinkSocket(new MemberLinkSocket.Upgraded(socket, abort), context, member, side);
         link.ended().onSuccess(_ -> links.remove(link));
         link.greeted().onSuccess(_ -> {
             links.add(link);
@@ -41,7 +50,7 @@ public final class MemberLinkAcceptor {
             link.heartbeat();
             link.start();
         } else if (!leads && link.isUp()) {
-            link.end();
+            link.resign();
         }
     }
 }

@@ -9,20 +9,27 @@ import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.net.NetSocket;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps the link from this node to its leader open. Confined to one event loop, except for the methods of its interface. */
 public final class MemberLinkConnector implements MemberLinks.Client {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberLinkConnector.class);
     private static final long RETRY_MILLIS = 250;
+
+    /** A node notices the loss of contact only after {@link LeaderTracker#AGE_MILLIS_MAX}. */
+    private static final long CUT_OFF_NANOS =
+            TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX - LeaderTracker.AGE_MILLIS_MAX);
 
     private final DataNode node;
     private final LeaderTracker leadership;
     private final Context context;
-    private final Function<Server, Future<NetSocket>> dialer;
+    private final Function<Server, Future<MemberLinkSocket.Upgraded>> dialer;
     private final ReadFence fence;
 
     /** The leader to which a link is open, or is being opened. */
@@ -30,9 +37,12 @@ public final class MemberLinkConnector implements MemberLinks.Client {
 
     private @Nullable MemberLinkSocket link;
     private long attempts;
+    private long contactNanos = System.nanoTime();
+    private volatile boolean cutOff;
 
-    /** @param dialer opens an authenticated connection */
-    public MemberLinkConnector(DataNode node, Context context, Function<Server, Future<NetSocket>> dialer) {
+    /** @param dialer opens an authenticated connection, within a timeout */
+    public MemberLinkConnector(
+            DataNode node, Context context, Function<Server, Future<MemberLinkSocket.Upgraded>> dialer) {
         this.node = node;
         this.leadership = Objects.requireNonNull(node.leadership());
         this.context = context;
@@ -58,10 +68,20 @@ public final class MemberLinkConnector implements MemberLinks.Client {
 
     @Override
     public CompletableFuture<Long> fence() {
+        leadership.links().counter(MemberLinks.Event.FENCE).increment();
         return fence.pass();
     }
 
+    @Override
+    public boolean isCutOff() {
+        return cutOff;
+    }
+
     private void update() {
+        if (!node.isBehindLeader() || leadership.hasLeaderContact()) {
+            contactNanos = System.nanoTime();
+        }
+        cutOff = System.nanoTime() - contactNanos > CUT_OFF_NANOS;
         Server leader = leadership.leader();
         Server wanted = leader == null || leader.name().equals(leadership.self()) || !isEnabled() ? null : leader;
         if (!Objects.equals(wanted, target)) {
@@ -71,26 +91,33 @@ public final class MemberLinkConnector implements MemberLinks.Client {
             target = wanted;
             long attempt = ++attempts;
             if (wanted != null) {
-                LeaderRouter.open(
-                        dialer.apply(wanted),
-                        socket -> opened(socket, wanted, attempt),
-                        NetSocket::close,
-                        () -> lost(attempt));
+                dialer.apply(wanted).onComplete(socket -> opened(socket, wanted, attempt), failed -> {
+                    LOG.debug("no member link to {}", wanted.name(), failed);
+                    lost(attempt);
+                });
             }
         }
         fence.advance();
     }
 
-    private void opened(NetSocket socket, Server leader, long attempt) {
+    private void opened(MemberLinkSocket.Upgraded socket, Server leader, long attempt) {
         if (attempt != attempts) {
-            var _ = socket.close();
+            socket.close().run();
             return;
         }
         MemberLinkSocket opened = new MemberLinkSocket(
                 socket, context, leader.name(), leadership.links().asMember());
         link = opened;
-        opened.greeted().onSuccess(_ -> opened.start());
-        opened.ended().onSuccess(_ -> lost(attempt));
+        opened.greeted().onSuccess(_ -> {
+            opened.start();
+            leadership.linked(leader.name());
+        });
+        opened.ended().onSuccess(_ -> {
+            if (opened.hasPeerResigned()) {
+                leadership.resigned(leader.name());
+            }
+            lost(attempt);
+        });
         opened.heartbeat();
     }
 

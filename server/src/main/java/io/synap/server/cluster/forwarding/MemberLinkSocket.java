@@ -1,6 +1,5 @@
 package io.synap.server.cluster.forwarding;
 
-import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
 import io.vertx.core.Context;
@@ -20,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * A {@link MemberLink} on a socket. Confined to its event loop, except for the methods of that interface.
  *
  * <p>A frame is an i32 length, a byte for the kind, and the message. Control frames are empty heartbeats. The member sends the first
- * one; the leader's first one says that it accepts writes.
+ * one; the leader's first one says that it accepts writes. A control frame with a byte says that it has stopped to.
  */
 public final class MemberLinkSocket implements MemberLink {
     /** The value of the header Upgrade in the request that opens a link. */
@@ -33,7 +32,11 @@ public final class MemberLinkSocket implements MemberLink {
     private static final int FRAME_BYTES_MAX = 1 << 30;
     private static final int SILENT_SECONDS_MAX = 10;
 
+    /** An HTTP connection after the upgrade, and how to close it. */
+    public record Upgraded(NetSocket socket, Runnable close) {}
+
     private final NetSocket socket;
+    private final Runnable close;
     private final Context context;
     private final String peer;
     private final MemberLinks.Side side;
@@ -43,6 +46,7 @@ public final class MemberLinkSocket implements MemberLink {
     private final long timer;
     private boolean inFrame;
     private boolean up;
+    private boolean resigned;
     private int silentSeconds;
 
     // Guarded by this.
@@ -50,8 +54,9 @@ public final class MemberLinkSocket implements MemberLink {
     private long queuedBytes;
     private boolean closed;
 
-    MemberLinkSocket(NetSocket socket, Context context, String peer, MemberLinks.Side side) {
-        this.socket = socket;
+    MemberLinkSocket(Upgraded upgraded, Context context, String peer, MemberLinks.Side side) {
+        this.socket = upgraded.socket();
+        this.close = upgraded.close();
         this.context = context;
         this.peer = peer;
         this.side = side;
@@ -83,6 +88,16 @@ public final class MemberLinkSocket implements MemberLink {
 
     void heartbeat() {
         var _ = send(Kind.CONTROL, new byte[0]);
+    }
+
+    /** Ends the link, because this node does not lead any more. */
+    void resign() {
+        var _ = send(Kind.CONTROL, new byte[1]);
+        end();
+    }
+
+    boolean hasPeerResigned() {
+        return resigned;
     }
 
     /** Gives the link to the handlers. */
@@ -118,6 +133,7 @@ public final class MemberLinkSocket implements MemberLink {
 
     private void dispatch(Kind kind, Buffer frame) {
         if (kind == Kind.CONTROL) {
+            resigned |= frame.length() > 1;
             greeted.tryComplete();
         } else {
             side.received(this, kind, ByteBuffer.wrap(frame.getBytes(1, frame.length())));
@@ -189,11 +205,7 @@ public final class MemberLinkSocket implements MemberLink {
         if (ended.tryComplete()) {
             flush();
             context.owner().cancelTimer(timer);
-            // Vert.x would wait until the peer has read everything.
-            var _ = VertxInternals.handlerContext(socket)
-                    .pipeline()
-                    .firstContext()
-                    .close();
+            close.run();
             side.down(this);
         }
     }

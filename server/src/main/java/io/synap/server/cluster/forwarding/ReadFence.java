@@ -101,7 +101,9 @@ final class ReadFence implements MemberLink.Handler {
     /** It polls, so that the thread that applies entries does no work for readers. */
     private void awaitApplied(List<Waiters> waiters, ShardSequenceVector sequences, long time, long pauseNanos) {
         waiters.removeIf(Waiters::failIfOverdue);
-        if (node.role() != ReplicationRole.LOADING && sequences.isWithin(node.sequences())) {
+        if (node.role() != ReplicationRole.LOADING
+                && sequences.isWithin(node.sequences())
+                && node.records().areListenersCurrent()) {
             waiters.forEach(each -> each.passed.complete(time));
         } else if (!waiters.isEmpty()) {
             long next = Math.min(POLL_NANOS_MAX, pauseNanos * 5 / 4);

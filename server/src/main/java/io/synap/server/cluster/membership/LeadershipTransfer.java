@@ -4,6 +4,7 @@ import io.synap.replication.log.ReplicatedLog;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.RaftNode;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Transfers the leadership to another voter, without a reload. Confined to the thread that changes the role. Clients
- * wait for some milliseconds, and have to connect again.
+ * wait for some milliseconds. Without member links they have to connect again.
  */
 final class LeadershipTransfer {
     /** Why the leadership is transferred, which decides how much memory the successor needs. */
@@ -74,7 +75,9 @@ final class LeadershipTransfer {
         long begin = System.nanoTime();
         boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
         if (committed) {
-            var _ = node.clients().disconnect(client -> client.id() != request.client());
+            if (!LeaderForwardingPolicy.servesOwnClients(node)) {
+                var _ = node.clients().disconnect(client -> client.id() != request.client());
+            }
             for (String successor : successors) {
                 if (raftNode.transferLeadership(successor)) {
                     log.becomeFollower();

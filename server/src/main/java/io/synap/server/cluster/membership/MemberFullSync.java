@@ -13,6 +13,7 @@ import io.synap.replication.raft.VoterPromotion;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.server.cluster.replica.ReplicationPersistence;
+import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,7 +42,7 @@ public final class MemberFullSync implements AutoCloseable {
     private final ReplicationPersistence stored;
     private final VoterPromotion promotion;
     private final SpareLeaderTracker leader;
-    private final Consumer<String> sourceToken;
+    private final ReplicationService replication;
     private final Runnable restart;
     private final CountDownLatch closing = new CountDownLatch(1);
     /** Missed responses of the full sync's source. Confined to the sync thread, like the following fields. */
@@ -52,7 +52,7 @@ public final class MemberFullSync implements AutoCloseable {
 
     /**
      * @param group as the configuration names it
-     * @param sourceToken receives the token that the copied member requires
+     * @param replication copies the data
      * @param restart lets the server start again as a member
      */
     public MemberFullSync(
@@ -62,7 +62,7 @@ public final class MemberFullSync implements AutoCloseable {
             ReplicationPersistence stored,
             Supplier<MemberCapabilities> capabilities,
             ClientPorts ports,
-            Consumer<String> sourceToken,
+            ReplicationService replication,
             Runnable restart) {
         this.group = group;
         this.self = config.node();
@@ -70,7 +70,7 @@ public final class MemberFullSync implements AutoCloseable {
         this.stored = stored;
         this.promotion = promotion(config, source());
         this.leader = new SpareLeaderTracker(group, node, capabilities, ports);
-        this.sourceToken = sourceToken;
+        this.replication = replication;
         this.restart = restart;
     }
 
@@ -89,10 +89,8 @@ public final class MemberFullSync implements AutoCloseable {
             leader.start();
             while (!closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 SpareLeaderTracker.LeaderView view = leader.poll(source().sequences());
-                if (System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
-                    if (switchSourceIfLost(view)) {
-                        return;
-                    }
+                if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
+                    switchSourceIfLost(view);
                     checked = System.nanoTime();
                 }
                 if (node.role() != ReplicationRole.REPLICA) {
@@ -121,6 +119,14 @@ public final class MemberFullSync implements AutoCloseable {
         }
     }
 
+    /** Whether subscribers wait for events that the source does not send. */
+    private boolean isStale(SpareLeaderTracker.@Nullable LeaderView view) {
+        return view != null
+                && node.role() == ReplicationRole.REPLICA
+                && (!replication.isConnected()
+                        || !Objects.requireNonNull(node.leadership()).hasLeaderContact());
+    }
+
     private boolean canVote(ClusterStatus status) {
         try {
             if (status.member(self).isPresent()
@@ -142,10 +148,11 @@ public final class MemberFullSync implements AutoCloseable {
 
     /**
      * Copies from another member if the present one is unreachable for some time, is cut off from the leader, or has
-     * another port. Returns whether it does.
+     * another port.
      */
-    private boolean switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
+    private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
         String other = null;
+        String token = "";
         for (ClusterMember each : group.others(self)) {
             try {
                 if ((view != null && view.isUnreachable(each.name()))
@@ -156,26 +163,30 @@ public final class MemberFullSync implements AutoCloseable {
                 MemberStatus its = group.fetchStatus(each.name());
                 String address = each.host() + ":" + its.replicationPort();
                 if (address.equals(stored.following().primary())) {
-                    sourceToken.accept(its.requiresToken() ? its.token() : "");
+                    replication.sourceToken(its.requiresToken() ? its.token() : "");
                     misses = 0;
-                    return false;
+                    return;
                 }
                 // One that has less than this server would send it all data again.
-                other = its.replicationPort() != 0 && own.isWithin(its.sequences()) ? address : other;
+                if (its.replicationPort() != 0 && own.isWithin(its.sequences())) {
+                    other = address;
+                    token = its.requiresToken() ? its.token() : "";
+                }
             } catch (IOException | RuntimeException unreachable) {
                 LOG.debug("{} does not answer", each.name(), unreachable);
             }
         }
         misses++;
-        if (other == null || misses < MISSES_MAX) {
-            return false;
+        if (other == null || (misses < MISSES_MAX && !isStale(view))) {
+            return;
         }
         LOG.info(
                 "{} does not answer any more, so this server copies the data of {}",
                 stored.following().primary(),
                 other);
-        follow(stored.following().changed(other, true));
-        return true;
+        misses = 0;
+        replication.sourceToken(token);
+        replication.switchSource(stored.following().changed(other, true));
     }
 
     /** The status of any other member; null if none with an applied index responds. */

@@ -99,12 +99,31 @@ public final class ReplicationService implements ReplicationAdmin {
     /** Opens the port for replicas, and connects to the primary. */
     public void start() throws IOException {
         listener.start();
+        connect();
+    }
+
+    private void connect() {
         ReplicationStorage source = parts.stored().source();
         ReplicaOfState following = parts.stored().following();
         if (source != null && !following.isPrimary()) {
             PrimaryLink link = new PrimaryLink(parts, source, timing, wake -> options(following, wake));
             primary = link;
             link.start();
+        }
+    }
+
+    /** Continues with the log of another member of the cluster, without a restart. */
+    public synchronized void switchSource(ReplicaOfState next) throws IOException {
+        PrimaryLink link = primary;
+        if (closed || link == null) {
+            return;
+        }
+        link.close();
+        parts.stored().change(next);
+        if (node.role() == ReplicationRole.REPLICA) {
+            connect();
+        } else {
+            parts.restart().run();
         }
     }
 

@@ -43,7 +43,7 @@ public final class ConnectionCommandDescriptors {
             .takes(optional(AccountDescriptors.TOKEN, AccountDescriptors.USER, AccountDescriptors.AUTH_PASSWORD))
             .answers(SUCCESS, AccountDescriptors.USER)
             .named()
-            .with(CommandTrait.SECRETS);
+            .with(CommandTrait.SECRETS, CommandTrait.ON_MEMBER);
     public static final CommandSpec PING = connection("PING", -1, "Returns PONG, or its argument.", FAST);
     public static final CommandSpec ECHO = connection("ECHO", 2, "Returns its argument.", LOADING, STALE, FAST);
     public static final CommandSpec SELECT =

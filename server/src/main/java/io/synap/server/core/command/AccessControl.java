@@ -50,6 +50,11 @@ public final class AccessControl {
             return false;
         }
 
+        /** Whether the command was routed to this node, although it does not lead. */
+        default boolean runsOnMember() {
+            return false;
+        }
+
         /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
         default boolean isClusterAware() {
             return false;

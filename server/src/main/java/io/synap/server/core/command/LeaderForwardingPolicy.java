@@ -4,6 +4,7 @@ import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
@@ -50,5 +51,26 @@ public final class LeaderForwardingPolicy {
                 || command.family() == CommandFamily.LOGS
                 || command.writes()
                 || command.has(CommandTrait.ON_LEADER);
+    }
+
+    /** Whether this node keeps its connections when it does not lead, instead of tunnelling them. */
+    public static boolean servesOwnClients(DataNode node) {
+        LeaderTracker leadership = node.leadership();
+        return leadership != null && leadership.links().isEnabled();
+    }
+
+    /** Whether a follower answers this read after a fence. Statistics and open transactions are known only to the leader. */
+    public static boolean isMemberRead(DataNode node, CommandSpec command) {
+        LeaderTracker leadership = node.leadership();
+        if (leadership == null
+                || !leadership.links().servesReads()
+                || !command.has(RedisCommandFlag.READONLY)
+                || command.has(CommandTrait.ON_LEADER)
+                || command.family() == CommandFamily.SCRIPT
+                || (command.names().isEmpty() && !command.keys().any())) {
+            return false;
+        }
+        return command.domain() == PermissionDomain.KV
+                || (command.domain() == PermissionDomain.STREAM && command.waits());
     }
 }

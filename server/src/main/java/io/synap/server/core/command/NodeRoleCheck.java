@@ -21,7 +21,7 @@ public final class NodeRoleCheck implements AccessControl.Rule {
             case REPLICA -> !command.writes() && !LeaderForwardingPolicy.isForLeader(node, command, client);
             case LOADING -> !command.needsData();
         };
-        return allowed ? null : node.refusal();
+        return allowed || client.runsOnMember() ? null : node.refusal();
     }
 
     /** A primary keeps its role while it serves. */

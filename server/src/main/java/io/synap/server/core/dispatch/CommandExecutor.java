@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes commands on one event loop, for every transport but the Redis protocol. Confined to that loop. */
 public final class CommandExecutor {
+    private final DataNode node;
     private final AccessControl control;
     private final EventExecutor timers;
     private final ShardAccessor access;
@@ -42,6 +43,7 @@ public final class CommandExecutor {
             CommandMetricsRecorder metrics,
             EventExecutor timers,
             Executor loop) {
+        this.node = node;
         this.control = control;
         this.timers = timers;
         access = node.newAccess();
@@ -123,10 +125,11 @@ public final class CommandExecutor {
             CommandMetricsRecorder.Counter counter,
             @Nullable IdempotencySequencer session) {
         reply.counted(command, counter);
+        runner.router.route(reply, command);
         if (reply.isMemoryShort() && command.returnsData()) {
             throw new ReplyBackpressureException();
         }
-        if (reply.hookResponses == null) {
+        if (reply.hookResponses == null && reply.prerequisites == 0 && !reply.isRepeat()) {
             control.check(command, reply);
         } else {
             control.checkAgain(command, reply);
@@ -139,6 +142,9 @@ public final class CommandExecutor {
                 throw new SynapException(
                         ErrorCode.NOT_SUPPORTED,
                         "'" + command.name() + "' cannot be part of a session; send it without a number");
+            }
+            if (reply.isRepeat()) {
+                session.checkOrder(node.engine());
             }
             runner.within(reply, session);
         }

@@ -134,6 +134,17 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         subscription = outlet;
     }
 
+    /** Writes the result once the subscription is {@link SubscriptionHandle#ready}. Later commands of the connection wait for that. */
+    protected final void whenReady(SubscriptionHandle opened, Runnable result) {
+        CompletionStage<?> ready = opened.ready();
+        if (ready == null) {
+            result.run();
+            return;
+        }
+        awaitsHook(true);
+        await(ready.whenCompleteAsync((_, _) -> awaitsHook(false), commandLoop().timers()), _ -> result.run());
+    }
+
     /** Starts the subscription that the command has opened, if any. The reply must be written. */
     protected final void startSubscription() {
         ConnectionSubscriptionSink outlet = subscription;

@@ -39,6 +39,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     private final String kind;
     private final byte[] head;
     private long credit;
+    private @Nullable String cursor;
     private @Nullable SubscriptionHandle subscription;
     private boolean started;
     private boolean starved;
@@ -80,6 +81,25 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
      */
     public byte[] head() {
         return head;
+    }
+
+    /** Keeps the cursor of the last event from here on, if the subscription has cursors. */
+    public void trackCursor() {
+        cursor = subscription == null ? null : subscription.cursor();
+    }
+
+    /** See {@link #trackCursor}. */
+    public @Nullable String cursor() {
+        return cursor;
+    }
+
+    public long remainingCredit() {
+        return credit;
+    }
+
+    /** Continues with the credit that was left on another node. */
+    public void remainingCredit(long left) {
+        credit = left;
     }
 
     boolean isOver() {
@@ -126,6 +146,9 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         if (credit > 0) {
             credit = Math.max(0, credit - event.credit());
         }
+        if (cursor != null && event.cursor() != null) {
+            cursor = event.cursor();
+        }
         connection.event(this, event);
     }
 
@@ -136,7 +159,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
 
     @Override
     public void end(SynapException reason) {
-        if (over) {
+        if (over || connection.handsOver(this)) {
             return;
         }
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {

@@ -2,7 +2,7 @@ package io.synap.server.core.dispatch;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Aborts a handler that has changed nothing. The handler is retried with the hook's response. */
+/** Aborts a handler that has changed nothing. The handler is retried with the hook's response, or after a fence. */
 final class HookPendingException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

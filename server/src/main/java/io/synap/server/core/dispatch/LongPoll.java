@@ -5,6 +5,7 @@ import io.netty.util.concurrent.Future;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.server.core.node.BlockedClientRegistry;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +24,7 @@ final class LongPoll {
     private final PendingReply reply;
     private @Nullable Future<?> timer;
     private @Nullable CompletableFuture<Void> earlyEnd;
+    private @Nullable Set<LongPoll> listed;
     private boolean over;
 
     private LongPoll(
@@ -38,7 +40,7 @@ final class LongPoll {
     }
 
     /** Starts to wait. The reply may be complete immediately. */
-    static void begin(
+    static LongPoll begin(
             EventExecutor timers,
             Executor loop,
             BlockedClientRegistry waiters,
@@ -49,7 +51,7 @@ final class LongPoll {
             Attempt attempt) {
         LongPoll poll = new LongPoll(loop, waiters, kind, names, reply, attempt);
         if (poll.waiter.tryNow()) {
-            return;
+            return poll;
         }
         poll.timer = timers.schedule(poll::timeUp, Math.max(1, waitMillis), TimeUnit.MILLISECONDS);
         if (reply.earlyEnds != null) {
@@ -57,6 +59,19 @@ final class LongPoll {
             var _ = poll.earlyEnd.thenRunAsync(poll::timeUp, loop);
         }
         reply.onDisconnect(poll::gone);
+        return poll;
+    }
+
+    /** Keeps this poll in a set while it waits. */
+    void listIn(Set<LongPoll> waiting) {
+        if (!over) {
+            listed = waiting;
+            waiting.add(this);
+        }
+    }
+
+    void retry() {
+        var _ = waiter.tryNow();
     }
 
     private boolean tryNow() {
@@ -86,6 +101,9 @@ final class LongPoll {
 
     private void end() {
         over = true;
+        if (listed != null) {
+            listed.remove(this);
+        }
         Future<?> running = timer;
         if (running != null) {
             running.cancel(false);

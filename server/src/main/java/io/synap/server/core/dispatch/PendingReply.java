@@ -15,6 +15,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestLoggingIds;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.core.value.JsonObjectReader;
@@ -45,6 +46,15 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     long awaited;
 
     long retrySeconds;
+
+    /** How often the leader was asked for a write that the handler needs. */
+    int prerequisites;
+
+    /** Whether it was routed a second time, because the role had changed. */
+    boolean rerouted;
+
+    private @Nullable CompletableFuture<Long> fence;
+    private boolean runsOnMember;
 
     /** The hook responses for the command; null if no hook was called. */
     @Nullable
@@ -87,6 +97,47 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     public final @Nullable IdempotencySequencer session() {
         return session;
+    }
+
+    /** The command that it answers; null until it is known. */
+    public final @Nullable CommandSpec command() {
+        return command;
+    }
+
+    /** Where the command runs, on a member of a cluster. */
+    protected RequestRoute route(CommandSpec answered) {
+        return RequestRoute.UNROUTED;
+    }
+
+    @Override
+    public final boolean runsOnMember() {
+        return runsOnMember;
+    }
+
+    public final void runsOnMember(boolean runs) {
+        runsOnMember = runs;
+    }
+
+    /** The fence of this request, which begins with the first call. */
+    public final CompletableFuture<Long> fence(MemberLinks links) {
+        if (fence == null) {
+            fence = nextFence(links);
+        }
+        return fence;
+    }
+
+    public final boolean hasFence() {
+        return fence != null;
+    }
+
+    /** A fence that has begun after the arrival of this request. */
+    protected CompletableFuture<Long> nextFence(MemberLinks links) {
+        return links.fence();
+    }
+
+    /** Whether a member repeats the request, because its leader was lost before the reply. */
+    protected boolean isRepeat() {
+        return false;
     }
 
     /** The client as hooks describe it; null if none has needed that. */
@@ -276,7 +327,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     protected void awaitsHook(boolean waits) {}
 
     /**
-     * Forwards the request to the group that serves a shard. Nothing was changed, and what was written is discarded.
+     * Forwards the request to the group that serves a shard, or to this group's leader. Nothing was changed, and what was written is discarded.
      *
      * @return false if the transport cannot, so that the reply becomes an error
      */

@@ -48,6 +48,7 @@ public final class ReplyScheduler {
     private final WalSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final WalBackpressureQueue waiting;
+    final RequestRouter router;
     private boolean inBatch;
     private @Nullable PendingReply running;
 
@@ -66,6 +67,7 @@ public final class ReplyScheduler {
         this.limits = limits;
         this.gate = gate;
         this.replicas = replicas;
+        this.router = new RequestRouter(node, access, this);
         this.waiting = new WalBackpressureQueue(access, loop, limits);
     }
 
@@ -112,14 +114,15 @@ public final class ReplyScheduler {
             if (waits(reply, busy, false, this::runAgain)) {
                 return;
             }
-        } catch (ShardNotServedException away) {
-            if (forward(reply, away)) {
+        } catch (RuntimeException wrong) {
+            if (router.reroute(reply, wrong)) {
                 return;
             }
-        } catch (RuntimeException wrong) {
-            fail(reply, wrong);
         } finally {
             running = null;
+            if (reply.runsOnMember()) {
+                access.tick();
+            }
             access.within(null);
         }
         if (!reply.isDeferred()) {
@@ -127,7 +130,7 @@ public final class ReplyScheduler {
         }
     }
 
-    private void await(PendingReply reply, HookPendingException asked) {
+    void await(PendingReply reply, HookPendingException asked) {
         noteSlice(reply);
         reply.awaitsHook(true);
         var _ = asked.answer.whenComplete((_, _) -> loop.execute(() -> {
@@ -187,26 +190,9 @@ public final class ReplyScheduler {
         return Objects.requireNonNull(running);
     }
 
-    /** Forwards the request to another group; false if that is impossible. The reply is an error then. */
-    private boolean forward(PendingReply reply, ShardNotServedException away) {
-        SynapException refusal = access.refusalToRepeat(away.shard());
-        if (refusal != null) {
-            fail(reply, refusal);
-            return false;
-        }
-        endSlice();
-        if (reply.forward(away.shard())) {
-            return true;
-        }
-        fail(reply, away.code() == ErrorCode.MOVED ? elsewhere(away.shard()) : away);
-        return false;
-    }
-
-    private SynapException elsewhere(int shard) {
-        return new SynapException(
-                ErrorCode.MOVED,
-                "group " + node.groups().owner(shard) + " of the cluster serves shard " + shard
-                        + ", and this request cannot be passed on; connect to that group");
+    /** Forwards the long polls that only a leader can answer, after a leadership transfer. */
+    public void leadershipEnded() {
+        List.copyOf(router.polls).forEach(LongPoll::retry);
     }
 
     private void runAgain(PendingReply reply) {
@@ -278,7 +264,7 @@ public final class ReplyScheduler {
             if (reply.writes()) {
                 // The earlier slices may have changed something.
                 fail(reply, new SynapException(ErrorCode.SHARD_MOVING));
-            } else if (forward(reply, away)) {
+            } else if (router.reroute(reply, away)) {
                 return;
             }
         } catch (RuntimeException wrong) {
@@ -294,14 +280,15 @@ public final class ReplyScheduler {
             PendingReply reply, DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         try {
             LongPoll.begin(
-                    timers,
-                    loop,
-                    node.waiters(),
-                    kind,
-                    names,
-                    Math.min(waitMillis, limits.waitMillisMax()),
-                    reply,
-                    last -> tryPoll(reply, poll, last));
+                            timers,
+                            loop,
+                            node.waiters(),
+                            kind,
+                            names,
+                            Math.min(waitMillis, limits.waitMillisMax()),
+                            reply,
+                            last -> tryPoll(reply, poll, last))
+                    .listIn(router.polls);
         } catch (SynapException refused) {
             fail(reply, refused);
             complete(reply);
@@ -317,6 +304,9 @@ public final class ReplyScheduler {
         tick();
         access.beginCommand();
         try (var _ = RequestLoggingContext.of(reply)) {
+            if (router.hasLostLeadership(reply)) {
+                throw new LeaderRequiredException();
+            }
             boolean written = poll.write(reply.out(), last);
             noteSlice(reply);
             if (!written) {
@@ -335,12 +325,10 @@ public final class ReplyScheduler {
             if (waits(reply, busy, false, waited -> resumePoll(waited, poll))) {
                 return true;
             }
-        } catch (ShardNotServedException away) {
-            if (forward(reply, away)) {
+        } catch (RuntimeException wrong) {
+            if (router.reroute(reply, wrong)) {
                 return true;
             }
-        } catch (RuntimeException wrong) {
-            fail(reply, wrong);
         }
         complete(reply);
         return true;
@@ -449,7 +437,7 @@ public final class ReplyScheduler {
         }
     }
 
-    private void endSlice() {
+    void endSlice() {
         if (!inBatch) {
             access.endBatch();
         }

@@ -51,4 +51,12 @@ public interface SubscriberConnection {
 
     /** A subscription has ended, so that its name is free. */
     default void released(String name) {}
+
+    /** The client has added to the credit of a subscription. */
+    default void credited(ConnectionSubscriptionSink outlet) {}
+
+    /** Whether a subscription moves to the next leader, so that its client is not told of its end here. */
+    default boolean handsOver(ConnectionSubscriptionSink outlet) {
+        return false;
+    }
 }

@@ -58,6 +58,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
         outlet.opened(subscription);
         sinks.put(name, outlet);
         request.subscribed(outlet);
+        request.whenReady(subscription, () -> confirm(call, name, subscription));
+    }
+
+    private static void confirm(CommandCall call, String name, SubscriptionHandle subscription) {
         ResultEncoder out = call.out();
         out.beginObject().name("subscription").text(name);
         subscription.describe(out);
@@ -81,8 +85,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
         return outlet != null;
     }
 
-    /** @param given what an earlier attempt has chosen; null if there was none */
-    private String name(RequestParameters arguments, @Nullable String given) {
+    /** Chooses the name of a subscription.
+     *
+     * @param given what an earlier attempt has chosen; null if there was none */
+    public String name(RequestParameters arguments, @Nullable String given) {
         int max = connection.subscriptionsMax();
         if (sinks.size() >= max) {
             throw LimitHitCounter.WEBSOCKET_SUBSCRIPTIONS.refuses(new SynapException(
@@ -145,6 +151,11 @@ public final class SubscriptionRegistry implements SubscriberSession {
                 .anyMatch(each -> each != null && each.follows(domain, name));
     }
 
+    /** Null if no subscription has this name. */
+    public @Nullable ConnectionSubscriptionSink sink(String name) {
+        return sinks.get(name);
+    }
+
     /** A subscription has ended. */
     void ended(String name) {
         sinks.remove(name);
@@ -157,7 +168,9 @@ public final class SubscriptionRegistry implements SubscriberSession {
         if (outlet == null || find(name) == null) {
             throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
         }
-        return outlet.credit(more);
+        long total = outlet.credit(more);
+        connection.credited(outlet);
+        return total;
     }
 
     /** Lists all subscriptions, a few hundred in each turn of the event loop. */

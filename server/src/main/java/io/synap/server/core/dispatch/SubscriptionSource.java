@@ -17,9 +17,4 @@ public interface SubscriptionSource {
     default long shards(RequestParameters arguments) {
         return 0;
     }
-
-    /** Whether only the leader can serve a subscription with these arguments, although a follower serves others of this source. */
-    default boolean needsLeader(RequestParameters arguments) {
-        return false;
-    }
 }

@@ -1,5 +1,8 @@
 package io.synap.server.core.node;
 
+import io.synap.engine.Shard;
+import io.synap.engine.StorageEngine;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencyHeader;
@@ -16,6 +19,7 @@ public final class IdempotencySequencer {
     private final long number;
     private final long answeredBelow;
     private int parts;
+    private boolean overtaken;
 
     /**
      * @param answeredBelow requests below this number have been answered; 0 if unknown
@@ -43,6 +47,34 @@ public final class IdempotencySequencer {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
+    /**
+     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. Rejections are not
+     * remembered: a rejected SETNX would succeed after the DEL that followed it. No shard may be locked.
+     */
+    public void checkOrder(StorageEngine engine) {
+        boolean known = false;
+        boolean later = false;
+        for (int index = 0; index < HashSlots.SHARDS && !known; index++) {
+            Shard shard = engine.shard(index);
+            if (shard.isServed()) {
+                shard.visit();
+                try {
+                    known = shard.sessions().remembers(session, number);
+                    later |= shard.sessions().hasExecutedAfter(session, number);
+                } finally {
+                    shard.unlock();
+                }
+            }
+        }
+        overtaken = later && !known;
+    }
+
+    private void ensureInOrder() {
+        if (overtaken) {
+            throw new SynapException(ErrorCode.LEADER_LOST);
+        }
+    }
+
     /** Makes sure that the request can have this number of further operations. */
     void ensureParts(int more) {
         if (more > IdempotencyLimits.PART_MAX + 1 - parts) {
@@ -55,12 +87,14 @@ public final class IdempotencySequencer {
      * IdempotencyHeader#BYTES} more bytes.
      */
     void stamp(long operation, long target) {
+        ensureInOrder();
         ensureParts(1);
         IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
     }
 
     /** As {@link #stamp}, for the one operation that stands for the whole request. */
     void stampWhole(long operation, long target) {
+        ensureInOrder();
         IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, 0);
     }
 }

@@ -136,6 +136,11 @@ public final class ShardAccessor {
         admission.tick();
     }
 
+    /** Lets keys expire by the leader's time of a fence, until the next {@link #tick}. */
+    public void readAt(long leaderMillis) {
+        now = leaderMillis;
+    }
+
     /** The database of the keys and rooms that are read and written. */
     public int database() {
         return database;

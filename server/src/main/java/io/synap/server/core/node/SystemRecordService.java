@@ -227,8 +227,13 @@ public final class SystemRecordService implements AutoCloseable {
         }
     }
 
+    /** Whether the listeners have processed all changes so far, such as a revoked key. */
+    public boolean areListenersCurrent() {
+        return changed.isEmpty();
+    }
+
     private void callListeners() {
-        for (String name = changed.poll(); name != null; name = changed.poll()) {
+        for (String name = changed.peek(); name != null; name = changed.peek()) {
             for (Consumer<String> listener : listeners) {
                 try {
                     listener.accept(name);
@@ -236,6 +241,7 @@ public final class SystemRecordService implements AutoCloseable {
                     LOG.error("a listener of records failed", failed);
                 }
             }
+            changed.remove();
         }
     }
 

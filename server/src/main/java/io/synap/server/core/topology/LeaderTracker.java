@@ -59,6 +59,7 @@ public final class LeaderTracker {
 
     private volatile String leading = "";
     private volatile boolean missed;
+    private volatile @Nullable String resigned;
     private volatile BooleanSupplier leaderContact = () -> false;
 
     /** @param self the name of this node */
@@ -98,7 +99,7 @@ public final class LeaderTracker {
     /** The leader, if it is another member that can take requests; else null. */
     public @Nullable Server otherLeader() {
         String name = leading;
-        return missed || name.equals(self) ? null : servers.get(name);
+        return missed || name.equals(self) || hasResigned(name) ? null : servers.get(name);
     }
 
     /** Sets whether this node has lost contact with the leader, while no other one is named. */
@@ -142,6 +143,24 @@ public final class LeaderTracker {
     /** Adds a listener for changes of the leader or of its address. It must not wait. */
     public void onChange(Runnable listener) {
         changeListeners.add(listener);
+    }
+
+    /** The leader has said that it accepts no more writes. It still answers what it has received. */
+    public void resigned(String name) {
+        resigned = name;
+    }
+
+    /** Whether this is the last leader that has {@link #resigned}. */
+    public boolean hasResigned(String name) {
+        return name.equals(resigned);
+    }
+
+    /** The leader has said that it accepts writes. */
+    public void linked(String name) {
+        if (hasResigned(name)) {
+            resigned = null;
+        }
+        changeListeners.forEach(Runnable::run);
     }
 
     /** The links between this node and the other members. */

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +22,20 @@ public final class MemberLinks {
         /** See {@link MemberLinks#isEnabled}. */
         boolean isEnabled();
 
+        /** See {@link MemberLinks#isCutOff}. */
+        boolean isCutOff();
+
         /** See {@link MemberLinks#fence}. */
         CompletableFuture<Long> fence();
+    }
+
+    /** What the metrics count. */
+    public enum Event {
+        FENCE,
+        FORWARDED,
+        REPEATED,
+        LOST,
+        RESUBSCRIBED
     }
 
     /** The links that one role has. */
@@ -62,7 +75,9 @@ public final class MemberLinks {
 
     private final Side asLeader = new Side();
     private final Side asMember = new Side();
+    private final Map<Event, LongAdder> counts = new ConcurrentHashMap<>();
     private volatile @Nullable Client client;
+    private volatile boolean servesReads;
 
     /** The links from members and spares to this node. */
     public Side asLeader() {
@@ -99,5 +114,24 @@ public final class MemberLinks {
      */
     public CompletableFuture<Long> fence() {
         return Objects.requireNonNull(client).fence();
+    }
+
+    /** Whether this node has had no leader for {@link LeaderTracker#WAIT_MILLIS_MAX}, so that its data and permissions are stale. */
+    public boolean isCutOff() {
+        Client started = client;
+        return started != null && started.isEnabled() && started.isCutOff();
+    }
+
+    /** Whether {@code cluster.reads} is {@code member}. */
+    public boolean servesReads() {
+        return servesReads;
+    }
+
+    public void servesReads(boolean serves) {
+        servesReads = serves;
+    }
+
+    public LongAdder counter(Event event) {
+        return counts.computeIfAbsent(event, _ -> new LongAdder());
     }
 }

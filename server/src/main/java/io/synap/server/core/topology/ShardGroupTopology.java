@@ -32,6 +32,9 @@ public final class ShardGroupTopology {
     /** Stands for the group of this node, whose number changes when it is added to a cluster. */
     public static final int OWN = 0;
 
+    /** Stands for the shard of a request that needs the leader of this node's group, whatever shards it uses. */
+    public static final int LEADER = -1;
+
     private final StorageEngine engine;
     private final ShardMoveNotifier watches = new ShardMoveNotifier();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();

@@ -162,9 +162,11 @@ public final class QueueDescriptors {
             .with(CommandTrait.RETURNS_DATA)
             .at(CONSUME_ROUTE);
     static final CommandSpec SUBSCRIBE = ON_QUEUE.write("queue.subscribe", "Subscribes to the messages of a queue.")
-            .needs(Permission.READ);
-    static final CommandSpec UNSUBSCRIBE =
-            INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.").flagged(RedisCommandFlag.LOADING);
+            .needs(Permission.READ)
+            .with(CommandTrait.LEADER_SUBSCRIPTION);
+    static final CommandSpec UNSUBSCRIBE = INSPECT.read("queue.unsubscribe", "Ends a subscription to a queue.")
+            .flagged(RedisCommandFlag.LOADING)
+            .with(CommandTrait.ON_MEMBER);
     static final CommandSpec ACK = SETTLING.write("queue.ack", "Acknowledges deliveries: their messages are done.")
             .takes(DELIVERIES)
             .redis("QACK", -3, KeySpec.ONE, FAST)

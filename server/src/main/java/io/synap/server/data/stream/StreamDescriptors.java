@@ -257,10 +257,12 @@ public final class StreamDescriptors {
             .redisOnly("XREAD", -4, KeySpec.AFTER_STREAMS, RedisCommandFlag.BLOCKING)
             .countedAs("consume")
             .with(CommandTrait.WAITS);
-    public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.");
+    public static final CommandSpec SUBSCRIBE = ON_ROOM.read("stream.subscribe", "Subscribes to the events of a room.")
+            .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec UNSUBSCRIBE = ON_ROOM.read("stream.unsubscribe", "Ends a subscription to a room.")
             .flagged(RedisCommandFlag.LOADING)
-            .countedAs("subscribe");
+            .countedAs("subscribe")
+            .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec CORRELATED = ALL.read(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
             .takes(CORRELATION_ID, CommonCommandFields.PAGING)

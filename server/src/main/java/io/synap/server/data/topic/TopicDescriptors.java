@@ -159,11 +159,13 @@ public final class TopicDescriptors {
             .with(CommandTrait.WAITS)
             .at(CONSUME_ROUTE)
             .at(post("/topics/{topic}/partitions/{partition}/consume").compatible());
-    public static final CommandSpec TOPIC_SUBSCRIBE =
-            ON_TOPIC.read("topic.subscribe", "Subscribes to the events of a partition.");
+    public static final CommandSpec TOPIC_SUBSCRIBE = ON_TOPIC.read(
+                    "topic.subscribe", "Subscribes to the events of a partition.")
+            .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_UNSUBSCRIBE = ON_TOPIC.read(
                     "topic.unsubscribe", "Ends a subscription to a partition.")
-            .flagged(RedisCommandFlag.LOADING);
+            .flagged(RedisCommandFlag.LOADING)
+            .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
                     "topic.stats", "Returns the settings and the statistics of a topic.")
             .answers(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))

@@ -11,12 +11,11 @@ import io.synap.server.core.socket.HttpClientFactory;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
-import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -33,13 +32,8 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,21 +51,8 @@ final class HttpLeaderForwarder {
     /** Each group knows where it has sent a shard, so a request follows these moves. */
     private static final int GROUP_HOPS_MAX = 4;
 
-    /** They are hop-by-hop headers (RFC 9110, section 7.6.1), or are written again. */
-    private static final Set<String> NOT_FORWARDED = Set.of(
-            "connection",
-            "keep-alive",
-            "proxy-connection",
-            "te",
-            "transfer-encoding",
-            "upgrade",
-            "expect",
-            "forwarded",
-            "x-forwarded-for",
-            "x-forwarded-proto",
-            "x-forwarded-host",
-            "x-synap-member",
-            "x-synap-member-again");
+    /** A former leader forwards what it has received, also long polls. */
+    private static final long AFTER_TRANSFER_MILLIS_MAX = 70_000;
 
     private final Vertx vertx;
     private final LeaderRouter route;
@@ -132,7 +113,10 @@ final class HttpLeaderForwarder {
                 if (isGone(exchange)) {
                     return;
                 }
-                if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
+                if (ShardGroupConnector.mode(exchange).survivesFailover()) {
+                    // The other node has to know which leader its link depends on.
+                    giveUp();
+                } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
                     again.run();
                 } else if (exchange.opensSocket) {
                     tunnel(exchange, leader, options(exchange, leader), again);
@@ -163,7 +147,7 @@ final class HttpLeaderForwarder {
             @Override
             public void executeHere() {
                 if (exchange.isDeferred()) {
-                    fail(ErrorCode.SHARD_MOVING);
+                    fail(shard == ShardGroupTopology.LEADER ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
                 } else {
                     // In a separate task, because the handler may be the caller.
                     vertx.runOnContext(later -> {
@@ -280,7 +264,7 @@ final class HttpLeaderForwarder {
                 .setURI(request.uri())
                 .setSsl(secure != null)
                 .setSslOptions(secure);
-        copy(request.headers(), options::addHeader);
+        EndToEndHeaders.copy(request.headers(), options::addHeader);
         if (request.authority() != null) {
             options.putHeader(HeaderNames.HOST, request.authority().toString());
         }
@@ -335,19 +319,6 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
-    private static void copy(MultiMap from, BiConsumer<String, String> to) {
-        // The header Connection names further ones.
-        List<String> named = RequestHeaderReader.tokens(from, HeaderNames.CONNECTION)
-                .map(each -> each.toLowerCase(Locale.ROOT))
-                .toList();
-        for (Map.Entry<String, String> header : from) {
-            String name = header.getKey().toLowerCase(Locale.ROOT);
-            if (!NOT_FORWARDED.contains(name) && !named.contains(name)) {
-                to.accept(header.getKey(), header.getValue());
-            }
-        }
-    }
-
     private void send(
             HttpServerExchange exchange,
             HttpClientRequest request,
@@ -365,7 +336,7 @@ final class HttpLeaderForwarder {
         Runnable end = () -> {
             var _ = request.reset();
         };
-        route.add(end, leader);
+        route.add(end, leader, AFTER_TRANSFER_MILLIS_MAX);
         to.closeHandler(closed -> {
             // With HTTP/2, the stream of a request closes after each reply.
             if (!to.ended() && route.remove(end)) {
@@ -435,7 +406,7 @@ final class HttpLeaderForwarder {
         }
         exchange.status(from.statusCode());
         to.setStatusCode(from.statusCode());
-        copy(from.headers(), to.headers()::add);
+        EndToEndHeaders.copy(from.headers(), to.headers()::add);
         boolean isWhole = exchange.request().isEnded();
         if (!isWhole) {
             // The leader has refused a part of the body. The rest is read and dropped, so that the client can read the

@@ -2,12 +2,10 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandRoute;
-import io.synap.protocol.command.Field;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.CommandExecutor;
-import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.ReplyScheduler;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.DataNode;
@@ -18,13 +16,13 @@ import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
-import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +52,8 @@ final class HttpRequestDispatcher {
     private final HttpLeaderForwarder leader;
     private final JsonResultEncoder out = new JsonResultEncoder(32 * 1024);
     private final HttpAuthenticator login;
+    private final Executor executor;
+    final HttpMemberRouting routing;
 
     HttpRequestDispatcher(
             HttpApiServer.Setup setup,
@@ -73,6 +73,8 @@ final class HttpRequestDispatcher {
         this.bodies = new RequestBodyReader.Budget(limits.pendingBodyBytesMax(), loop.timers(), loop.executor());
         this.replies = replies;
         this.node = loop.node();
+        this.executor = loop.executor();
+        this.routing = new HttpMemberRouting(node);
         this.leader =
                 new HttpLeaderForwarder(vertx, loop.groups().route(), setup.peers(), limits.connectionsMax(), replies);
         this.login = new HttpAuthenticator(commands.control().authenticator(), loop.executor());
@@ -122,7 +124,11 @@ final class HttpRequestDispatcher {
             } else if (!admit(exchange, exchange.request().method())) {
                 replies.send(exchange);
             } else if (isForLeader(exchange)) {
-                leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
+                if (routing.servesHere(exchange)) {
+                    executeAfterFence(exchange);
+                } else {
+                    leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
+                }
             } else if (refusal != null) {
                 refuse(exchange, refusal);
             } else {
@@ -131,6 +137,32 @@ final class HttpRequestDispatcher {
         } catch (RuntimeException wrong) {
             refuse(exchange, wrong);
         }
+    }
+
+    /** The fence can bring or revoke the client's credentials. The leader refuses wrong ones, because it counts the attempts. */
+    private void executeAfterFence(HttpServerExchange exchange) {
+        exchange.request().pause();
+        exchange.connection.setForwarded(true);
+        var _ = exchange.fence(Objects.requireNonNull(node.leadership()).links())
+                .whenCompleteAsync(
+                        (_, failure) -> {
+                            if (exchange.isGone()) {
+                                replies.abandon(exchange);
+                                return;
+                            }
+                            exchange.connection.setForwarded(false);
+                            var _ = exchange.who().hasChanged();
+                            exchange.request().resume();
+                            if (failure != null) {
+                                refuse(exchange, failure);
+                            } else {
+                                login.identify(
+                                        exchange,
+                                        () -> execute(exchange),
+                                        _ -> leader.forward(exchange, this::identifyAgain));
+                            }
+                        },
+                        executor);
     }
 
     /** This node leads by now, so that it knows all clients. */
@@ -229,9 +261,9 @@ final class HttpRequestDispatcher {
             exchange.query().check(route.query());
         }
         if (!reading) {
-            checkWrite(exchange, route);
+            WriteRequestHeaders.check(exchange, route);
             if (!route.isPublic()) {
-                exchange.durability = durability(exchange);
+                exchange.durability = WriteRequestHeaders.durability(exchange);
             }
         }
         return true;
@@ -275,41 +307,6 @@ final class HttpRequestDispatcher {
     private static void closeWhenSent(HttpServerExchange exchange) {
         exchange.connection.closing();
         exchange.request().response().endHandler(sent -> exchange.closeConnection());
-    }
-
-    /** Refuses headers that the server would have to ignore although they change the meaning of the request. */
-    private static void checkWrite(HttpServerExchange exchange, HttpRoute route) {
-        String coding = exchange.header(HeaderNames.CONTENT_ENCODING);
-        if (coding != null
-                && !coding.equalsIgnoreCase("identity")
-                && !route.body().isOpaque()) {
-            throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "a body must not have a Content-Encoding");
-        }
-        if (exchange.header(HeaderNames.CONTENT_RANGE) != null) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "Content-Range is not supported; send the whole body");
-        }
-        boolean conditional =
-                exchange.header(HeaderNames.IF_MATCH) != null || exchange.header(HeaderNames.IF_NONE_MATCH) != null;
-        if (conditional && !route.conditional()) {
-            throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "this route does not support If-Match and If-None-Match; PUT and DELETE do");
-        }
-    }
-
-    private static DurabilityRequirement durability(HttpServerExchange exchange) {
-        QueryString asked = exchange.query();
-        asked = withHeader(asked, DurabilityRequirement.DISK, exchange.header(HeaderNames.DURABILITY));
-        asked = withHeader(asked, DurabilityRequirement.REPLICAS, exchange.header(HeaderNames.REPLICAS));
-        return asked.has(DurabilityRequirement.REPLICAS)
-                ? DurabilityRequirement.of(
-                        withHeader(asked, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
-                : DurabilityRequirement.of(asked);
-    }
-
-    /** A header counts more than the query. */
-    private static QueryString withHeader(QueryString query, Field field, @Nullable String header) {
-        return header == null ? query : query.with(field.name(), header);
     }
 
     private void answerUnrouted(HttpServerExchange exchange, HttpMethod method) {

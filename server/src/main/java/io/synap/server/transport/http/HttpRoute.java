@@ -184,4 +184,13 @@ public final class HttpRoute {
     public boolean matches(String requestPath) {
         return path.matches(requestPath);
     }
+
+    /** The route that answers this request: this one or its alternative. */
+    HttpRoute chosenBy(HttpServerExchange exchange) {
+        return alternative != null && alternative.condition().test(exchange) ? alternative.route() : this;
+    }
+
+    CommandSpec spec() {
+        return spec;
+    }
 }

@@ -3,12 +3,14 @@ package io.synap.server.transport.http;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.LongPollReply;
 import io.synap.server.core.dispatch.PendingReply;
+import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.logging.RequestIdGenerator;
@@ -412,6 +414,11 @@ public final class HttpServerExchange extends PendingReply {
     @Override
     protected void send(long position) {
         dispatcher.send(this, position);
+    }
+
+    @Override
+    protected RequestRoute route(CommandSpec command) {
+        return dispatcher.routing.route(this, command);
     }
 
     @Override

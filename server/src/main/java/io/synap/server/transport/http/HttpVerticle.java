@@ -2,10 +2,13 @@ package io.synap.server.transport.http;
 
 import io.netty.channel.EventLoop;
 import io.synap.server.cluster.forwarding.LeaderRouter;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.topology.LeaderTracker;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VerticleBase;
@@ -69,7 +72,7 @@ final class HttpVerticle extends VerticleBase {
             long now = System.nanoTime();
             connections.sweep(now);
             dispatcher.sweep(now);
-            live.forEach(each -> each.sweep(now));
+            sweepSubscriptions(now);
             services.sweepPresence();
         });
         HttpServerOptions options = options(setup);
@@ -93,12 +96,32 @@ final class HttpVerticle extends VerticleBase {
         if (node.leadership() == null) {
             return dispatcher::handle;
         }
+        followLeadership(node, dispatcher.commands());
         MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
         return request -> {
             if (!links.accept(request)) {
                 dispatcher.handle(request);
             }
         };
+    }
+
+    private void followLeadership(DataNode node, CommandExecutor commands) {
+        node.onServingChange(0, () -> {
+            if (node.role() == ReplicationRole.LOADING && LeaderForwardingPolicy.servesOwnClients(node)) {
+                context.runOnContext(_ -> {
+                    live.forEach(SubscriptionTransport::leadershipEnded);
+                    commands.runner().leadershipEnded();
+                });
+            }
+        });
+    }
+
+    private void sweepSubscriptions(long now) {
+        live.forEach(each -> each.sweep(now));
+        LeaderTracker leadership = setup.services().node().leadership();
+        if (leadership != null && leadership.links().isCutOff()) {
+            live.forEach(SubscriptionTransport::cutOff);
+        }
     }
 
     /** Tells the clients of subscriptions that the server stops. Other connections close with the verticle. */

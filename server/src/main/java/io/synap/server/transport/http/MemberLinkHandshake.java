@@ -14,11 +14,11 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
-import io.vertx.core.net.NetSocket;
 import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +45,7 @@ final class MemberLinkHandshake {
         });
     }
 
-    private Future<NetSocket> open(HttpClient client, Server leader) {
+    private Future<MemberLinkSocket.Upgraded> open(HttpClient client, Server leader) {
         ClientSSLOptions secure = tls.connection();
         RequestOptions options = new RequestOptions()
                 .setHost(leader.host())
@@ -64,10 +64,13 @@ final class MemberLinkHandshake {
                                 broken -> LOG.debug("no member link to {}", leader.name(), broken))
                         .connect())
                 .compose(response -> {
+                    HttpConnection connection = response.request().connection();
+                    connection.exceptionHandler(broken -> LOG.debug("the member link has failed", broken));
                     if (response.statusCode() == SWITCHING_PROTOCOLS) {
-                        return Future.succeededFuture(response.netSocket());
+                        return Future.succeededFuture(
+                                new MemberLinkSocket.Upgraded(response.netSocket(), connection::close));
                     }
-                    var _ = response.request().connection().close();
+                    var _ = connection.close();
                     return Future.failedFuture(leader.name() + " has refused the member link");
                 });
     }

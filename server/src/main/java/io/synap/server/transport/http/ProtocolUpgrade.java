@@ -27,6 +27,7 @@ public final class ProtocolUpgrade {
     private final String address;
     private final String template;
     private final long openedNanos;
+    private final boolean allowsStaleReads;
     private final ConnectionAuthState client;
 
     /** Null on a server that is no member of a cluster. */
@@ -43,6 +44,8 @@ public final class ProtocolUpgrade {
         this.id = exchange.connection.id();
         this.address = exchange.connection.address();
         this.template = exchange.route().template();
+        this.allowsStaleReads =
+                forwardedClient != null && exchange.route().spec().needsData() && exchange.allowsStaleReads();
         this.openedNanos = System.nanoTime();
         this.client = new ConnectionAuthState(exchange.identity(), exchange.clientAddress());
     }
@@ -76,6 +79,11 @@ public final class ProtocolUpgrade {
 
     ShardGroupConnector.@Nullable ForwardedClient forwardedClient() {
         return forwardedClient;
+    }
+
+    /** Whether the subscription of its path may go on without a leader. */
+    public boolean allowsStaleReads() {
+        return allowsStaleReads;
     }
 
     public String address() {

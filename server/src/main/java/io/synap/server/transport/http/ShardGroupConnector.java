@@ -13,9 +13,10 @@ import io.vertx.core.http.WebSocketClient;
 import io.vertx.core.http.WebSocketClientOptions;
 import io.vertx.core.http.WebSocketConnectOptions;
 import io.vertx.core.net.ClientSSLOptions;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Opens WebSockets to the leaders of other shard groups, on behalf of clients. Confined to one event loop. */
+/** Opens WebSockets to the leaders of this and other shard groups, on behalf of clients. Confined to one event loop. */
 public final class ShardGroupConnector {
 
     /** Replies and events have their limits in the group that sends them. */
@@ -31,6 +32,24 @@ public final class ShardGroupConnector {
         public String toString() {
             return "a client over " + scheme;
         }
+    }
+
+    /** Who has opened a link. */
+    public enum Mode {
+        /** Another group without member links. */
+        LEGACY,
+        GROUP,
+        /** A node of the same group, whose requests the leader forwards to other groups. */
+        MEMBER;
+
+        public boolean survivesFailover() {
+            return this != LEGACY;
+        }
+    }
+
+    /** The path, the query and further headers of a link's handshake. */
+    public record Target(String uri, Map<String, String> headers) {
+        public static final Target COMMANDS = new Target("/ws", Map.of());
     }
 
     private final Vertx vertx;
@@ -53,21 +72,34 @@ public final class ShardGroupConnector {
         return exchange.connection.isFromMember() && exchange.header(HeaderNames.LINK) != null;
     }
 
+    public static Mode mode(HttpServerExchange exchange) {
+        String sent = isLink(exchange) ? exchange.header(HeaderNames.LINK_MODE) : null;
+        return sent == null ? Mode.LEGACY : Mode.valueOf(sent);
+    }
+
     public LeaderRouter route() {
         return route;
     }
 
     /** @param withCredentials whether to send those with which the client has connected */
-    public Future<WebSocket> open(Server leader, ProtocolUpgrade from, String subprotocol, boolean withCredentials) {
+    public Future<WebSocket> open(
+            Server leader,
+            ProtocolUpgrade from,
+            String subprotocol,
+            Mode mode,
+            Target target,
+            boolean withCredentials) {
         ClientSSLOptions secure = tls.connection();
         WebSocketConnectOptions options = new WebSocketConnectOptions()
                 .setHost(leader.host())
                 .setPort(leader.ports().http())
-                .setURI("/ws")
+                .setURI(target.uri())
                 .setSsl(secure != null)
                 .setSslOptions(secure)
                 .setAllowOriginHeader(false)
                 .addSubProtocol(subprotocol);
+        target.headers().forEach(options::putHeader);
+        options.putHeader(HeaderNames.LINK_MODE, mode.name());
         HookSession hookSession = from.hookSession();
         options.putHeader(HeaderNames.LINK, hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader());
         options.putHeader(HeaderNames.MEMBER, leader.token());

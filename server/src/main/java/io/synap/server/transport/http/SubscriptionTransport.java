@@ -44,6 +44,12 @@ public interface SubscriptionTransport {
     /** Called a few times per second, to close connections whose time is over. */
     default void sweep(long nowNanos) {}
 
+    /** This node has stopped leading, and keeps its connections. */
+    default void leadershipEnded() {}
+
+    /** This node has had no leader for too long. Called with each sweep. */
+    default void cutOff() {}
+
     /** Tells the clients that the server stops. Completes when they have disconnected, or after a time limit. */
     Future<Void> stop();
 }

@@ -22,7 +22,7 @@ public final class SseRoutes implements SubscriptionTransport {
     private final SseStreamRegistry streams;
 
     public SseRoutes(Loop loop, SseLimits limits, SseStreamMetrics metrics) {
-        streams = new SseStreamRegistry(loop.timers(), loop.commands(), limits, metrics);
+        streams = new SseStreamRegistry(loop.node(), loop.timers(), loop.commands(), limits, metrics);
     }
 
     /** Where another route has the same path, it serves the clients that do not accept events. */
@@ -82,8 +82,18 @@ public final class SseRoutes implements SubscriptionTransport {
     }
 
     @Override
+    public void leadershipEnded() {
+        streams.close(SseStream::needsLeader);
+    }
+
+    @Override
+    public void cutOff() {
+        streams.close(each -> !each.allowsStaleReads());
+    }
+
+    @Override
     public Future<Void> stop() {
-        streams.close();
+        streams.close(_ -> true);
         return Future.succeededFuture();
     }
 }

@@ -1,6 +1,7 @@
 package io.synap.server.transport.sse;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.SubscriptionEvent;
@@ -14,6 +15,9 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,6 +85,33 @@ final class SseStream implements SubscriptionSink {
         to.closeHandler(gone -> close());
         to.exceptionHandler(broken -> close());
         streams.add(this);
+        writtenNanos = progressNanos;
+        CompletionStage<?> ready = opened.ready();
+        if (ready == null) {
+            confirm(to, opened);
+            return;
+        }
+        var _ = ready.whenCompleteAsync(
+                (_, failure) -> {
+                    if (failure == null) {
+                        confirm(to, opened);
+                    } else {
+                        Throwable reason = failure instanceof CompletionException ? failure.getCause() : failure;
+                        end(reason instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL));
+                    }
+                },
+                loop());
+    }
+
+    boolean needsLeader() {
+        return Objects.requireNonNull(exchange.command()).has(CommandTrait.LEADER_SUBSCRIPTION) && !allowsStaleReads();
+    }
+
+    boolean allowsStaleReads() {
+        return exchange.allowsStaleReads();
+    }
+
+    private void confirm(HttpServerResponse to, SubscriptionHandle opened) {
         gathered().appendBytes(RETRY);
         JsonResultEncoder out = new JsonResultEncoder(256);
         out.name("type").text("connected");
@@ -242,7 +273,8 @@ final class SseStream implements SubscriptionSink {
         if (closed || ending) {
             return;
         }
-        if (reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardNotServedException)) {
+        boolean failsOver = reason.code() == ErrorCode.NO_LEADER || (streams.isBehindLeader() && needsLeader());
+        if (!failsOver && reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardNotServedException)) {
             // Clients reconnect after the server has stopped, or the shard has moved. An end event would prevent that.
             append("end", null, reason(reason));
             flush(0);

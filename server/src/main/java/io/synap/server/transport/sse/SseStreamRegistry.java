@@ -4,17 +4,19 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** The streams of one event loop, and what they share. Confined to that event loop. */
 final class SseStreamRegistry {
     private static final long SWEEP_NANOS = 500_000_000;
 
+    private final DataNode node;
     private final EventExecutor loop;
     private final ShardAccessor access;
     private final WalSyncBarrier gate;
@@ -24,7 +26,9 @@ final class SseStreamRegistry {
     private final Set<SseStream> open = Collections.newSetFromMap(new IdentityHashMap<>());
     private long sweptNanos = System.nanoTime();
 
-    SseStreamRegistry(EventExecutor loop, CommandExecutor commands, SseLimits limits, SseStreamMetrics metrics) {
+    SseStreamRegistry(
+            DataNode node, EventExecutor loop, CommandExecutor commands, SseLimits limits, SseStreamMetrics metrics) {
+        this.node = node;
         this.loop = loop;
         this.access = commands.access();
         this.gate = commands.gate();
@@ -83,9 +87,12 @@ final class SseStreamRegistry {
         }
     }
 
-    /** Ends every stream because the server stops. Clients reconnect. */
-    void close() {
-        List<SseStream> all = new ArrayList<>(open);
-        all.forEach(SseStream::stop);
+    boolean isBehindLeader() {
+        return node.isBehindLeader();
+    }
+
+    /** Ends streams so that their clients reconnect. */
+    void close(Predicate<SseStream> which) {
+        open.stream().filter(which).toList().forEach(SseStream::stop);
     }
 }

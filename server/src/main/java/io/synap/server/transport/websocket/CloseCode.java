@@ -44,7 +44,11 @@ final class CloseCode {
             case HOOK_REFUSED -> HOOK_REFUSED;
             // Some sources stop before the connections do.
             case SHUTTING_DOWN -> GOING_AWAY;
-            default -> SYNAP + error.httpStatus();
+            default -> ofStatus(error.httpStatus());
         };
+    }
+
+    static int ofStatus(int httpStatus) {
+        return SYNAP + httpStatus;
     }
 }

@@ -8,24 +8,29 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.transport.http.ShardGroupConnector;
+import io.synap.server.transport.http.ShardGroupConnector.Mode;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import io.vertx.core.Future;
 import io.vertx.core.http.UpgradeRejectedException;
 import io.vertx.core.http.WebSocket;
 import io.vertx.core.http.WebSocketFrame;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A WebSocket that forwards one client's requests to the leader of another shard group. Confined to the event loop of
+ * A WebSocket that forwards one client's requests to the leader of this or another shard group.
+ * Confined to the event loop of
  * that client. Requests, answers and events are binary messages that have the client's subprotocol inside, so none of
  * them is parsed here. Text messages say what they belong to, see {@link ForwardedRequestHeader}. The other end is a {@link ForwardingLinkServer}.
  */
 final class ForwardingLinkClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(ForwardingLinkClient.class);
-    private static final int UNAUTHORIZED = 401;
+    private static final long DRAIN_MILLIS_MAX = 5_000;
     private static final long NO_ANSWER = -1;
 
     /** The shards of the requests that are in flight; bit i is shard i. */
@@ -49,7 +54,13 @@ final class ForwardingLinkClient {
     /** The large reply that arrives, or that has arrived last. */
     private @Nullable ForwardedReplyFragments fragments;
 
-    private boolean refused;
+    /** The mark that counts once the next binary message has arrived. */
+    private @Nullable String progress;
+
+    /** The subscription by path whose first message is awaited. */
+    private @Nullable ForwardedPathSubscription path;
+
+    private boolean draining;
     private boolean unflushed;
     private boolean paused;
     private boolean closed;
@@ -60,7 +71,10 @@ final class ForwardingLinkClient {
         this.route = connection.loop().groupSockets().route();
     }
 
-    void connect(Server leader) {
+    /** @param subscription that which the handshake opens; null for none */
+    void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
+        path = subscription;
+        Mode mode = leader.group() == ShardGroupTopology.OWN ? Mode.MEMBER : Mode.GROUP;
         Future<WebSocket> opening = connection
                 .loop()
                 .groupSockets()
@@ -68,11 +82,13 @@ final class ForwardingLinkClient {
                         leader,
                         connection.upgrade(),
                         connection.codec().subprotocol(),
-                        connection.commands().login() == null);
+                        connection.loop().servesOwnClients() ? mode : Mode.LEGACY,
+                        subscription == null ? ShardGroupConnector.Target.COMMANDS : subscription.target(),
+                        subscription != null || connection.commands().login() == null);
         LeaderRouter.open(opening, opened -> opened(opened, leader), WebSocket::close, () -> {
-            refused = opening.cause() instanceof UpgradeRejectedException answer && answer.getStatus() == UNAUTHORIZED;
+            int refusal = opening.cause() instanceof UpgradeRejectedException answer ? answer.getStatus() : 0;
             closed = true;
-            owner.unreachable(this);
+            owner.unreachable(this, refusal);
         });
     }
 
@@ -88,17 +104,23 @@ final class ForwardingLinkClient {
             lost();
         });
         opened.closeHandler(ended -> lost());
-        route.add(end, leader);
+        route.add(end, leader, DRAIN_MILLIS_MAX);
         connection.touch();
     }
 
+    /** Whether it takes requests. */
     boolean isOpen() {
-        return socket != null && !closed;
+        return socket != null && !closed && !draining;
     }
 
-    /** Whether the other group has not accepted the credentials of the client. */
-    boolean isRefused() {
-        return refused;
+    /** Whether the other end has stopped leading, and only answers or returns the requests in flight. */
+    boolean isDraining() {
+        return draining;
+    }
+
+    /** Whether the client has received only a part of a reply. */
+    boolean isCut() {
+        return fragments != null && fragments.isCut();
     }
 
     /** Repeats the client's latest login there, so that its subscriptions outlast an earlier token. */
@@ -141,7 +163,13 @@ final class ForwardingLinkClient {
             if (frame.isText()) {
                 marked(frame.textData());
             } else if (frame.isBinary() || frame.isContinuation()) {
-                deliver(frame);
+                if (frame.isContinuation() || announce()) {
+                    deliver(frame);
+                }
+                if (frame.isFinal() && answering != NO_ANSWER && !closed) {
+                    owner.answered(answering);
+                    answering = NO_ANSWER;
+                }
             }
         } catch (RuntimeException fault) {
             connection.failed(fault);
@@ -158,10 +186,31 @@ final class ForwardingLinkClient {
         long number = ReplyHeader.number(text);
         switch (ReplyHeader.of(text)) {
             case ANSWER -> answering = number;
-            case RETURNED -> owner.returned(this, number, ReplyHeader.shard(text));
+            case RETURNED -> owner.returned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
             case OVERLOADED -> owner.fail(number, ErrorCode.OVERLOADED);
-            case ENDED -> owner.ended(number);
+            case ENDED -> owner.subscriptions().ended(number);
+            case DONE -> owner.answered(number);
+            case LOST -> owner.fail(number, ErrorCode.LEADER_LOST);
+            case INTERRUPTED -> owner.subscriptions().interrupt(number);
+            case PROGRESS -> progress = text;
+            case HANDOVER -> draining = true;
         }
+    }
+
+    /** A binary message begins. Returns false if it confirms a subscription that the client has already. */
+    private boolean announce() {
+        ForwardedPathSubscription opened = path;
+        path = null;
+        boolean isNew = opened != null ? opened.confirm() : answering == NO_ANSWER || owner.answering(answering);
+        if (progress != null) {
+            owner.subscriptions()
+                    .progress(
+                            ReplyHeader.number(progress),
+                            SubscriptionProgress.parse(ReplyHeader.argument(progress)),
+                            isNew);
+            progress = null;
+        }
+        return isNew;
     }
 
     private void deliver(WebSocketFrame frame) {
@@ -169,7 +218,8 @@ final class ForwardingLinkClient {
         if (frame.isBinary()) {
             fragments = frame.isFinal()
                     ? null
-                    : new ForwardedReplyFragments(connection.codec().isBinary());
+                    : new ForwardedReplyFragments(connection.codec().isBinary()
+                            || connection.commands().link() != null);
         }
         ForwardedReplyFragments large = fragments;
         if (large == null) {
@@ -179,10 +229,6 @@ final class ForwardingLinkClient {
             if (frame.isBinary()) {
                 connection.output().forwarded(large);
             }
-        }
-        if (frame.isFinal() && answering != NO_ANSWER) {
-            owner.answered(answering);
-            answering = NO_ANSWER;
         }
     }
 
@@ -214,12 +260,13 @@ final class ForwardingLinkClient {
         if (!closed && open != null) {
             Short code = open.closeStatusCode();
             close();
-            owner.lost(this, code == null ? CloseCode.ABNORMAL : code);
+            owner.lost(
+                    this, code == null ? CloseCode.ABNORMAL : code, Objects.requireNonNullElse(open.closeReason(), ""));
         }
     }
 
     void close() {
-        if (isOpen()) {
+        if (socket != null && !closed) {
             route.remove(end);
             // Without a closing handshake, because the other group may not answer.
             var _ = context().pipeline().firstContext().close();

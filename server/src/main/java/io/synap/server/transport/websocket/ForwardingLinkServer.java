@@ -1,5 +1,7 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.transport.http.ShardGroupConnector;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -9,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The server side of a {@link ForwardingLinkClient} in the group that executes its requests. Confined to its event loop.
  *
- * <p>It returns a request that it cannot execute, and never forwards it. It then returns all later requests for the
+ * <p>It forwards only for a member of its own group. Otherwise it returns a request that it cannot execute.
+ * It then returns all later requests for the
  * same shards too, until a header reopens them. Otherwise one of them could overtake the first when the shard arrives.
  */
 final class ForwardingLinkServer {
@@ -22,11 +25,37 @@ final class ForwardingLinkServer {
     /** The numbers of the headers that have opened subscriptions, by their names. */
     private final Map<String, Long> subscriptions = new HashMap<>();
 
+    private final ShardGroupConnector.Mode mode;
     private long closedShards;
+    private boolean resigned;
     private boolean loggingIn;
 
-    ForwardingLinkServer(WebSocketConnection connection) {
+    ForwardingLinkServer(WebSocketConnection connection, ShardGroupConnector.Mode mode) {
         this.connection = connection;
+        this.mode = mode;
+    }
+
+    boolean isFromOwnGroup() {
+        return mode == ShardGroupConnector.Mode.MEMBER;
+    }
+
+    /** Whether the other end repeats requests and resumes subscriptions. */
+    boolean survivesFailover() {
+        return mode.survivesFailover() && connection.loop().servesOwnClients();
+    }
+
+    boolean hasResigned() {
+        return resigned;
+    }
+
+    /** This node has stopped leading. The link executes nothing more, also if the transfer fails, so that requests keep their order. */
+    void resign() {
+        if (!survivesFailover()) {
+            connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
+        } else if (!resigned) {
+            send(ReplyHeader.HANDOVER, 0);
+        }
+        resigned = true;
     }
 
     void announced(byte[] text) {
@@ -53,7 +82,14 @@ final class ForwardingLinkServer {
 
     void returnToSender(ForwardedRequestHeader forwardingHeader, int shard) {
         closedShards |= forwardingHeader.shards();
-        send(ReplyHeader.RETURNED.text(forwardingHeader.number(), shard));
+        if (shard == ShardGroupTopology.LEADER) {
+            resign();
+        }
+        if (forwardingHeader.isLogin()) {
+            loggedIn(true);
+        } else {
+            send(ReplyHeader.RETURNED.text(forwardingHeader.number(), Integer.toString(shard)));
+        }
     }
 
     /** The next request could not be read. The other group has read it, so only memory can be missing. */
@@ -87,6 +123,23 @@ final class ForwardingLinkServer {
         send(ReplyHeader.ANSWER, forwardingHeader.number());
     }
 
+    /** Announces where a subscription is after the next binary message. */
+    void progress(String subscription, SubscriptionProgress progress) {
+        Long number = subscriptions.get(subscription);
+        if (number != null && survivesFailover()) {
+            send(ReplyHeader.PROGRESS.text(number, progress.text()));
+        }
+    }
+
+    /** A subscription is opened again, which the other end does not notice. */
+    void suspended(String subscription) {
+        subscriptions.remove(subscription);
+    }
+
+    void resumed(ForwardedRequestHeader forwardingHeader) {
+        subscriptions.put(forwardingHeader.subscription(), forwardingHeader.number());
+    }
+
     void ended(String subscription) {
         Long number = subscriptions.remove(subscription);
         if (number != null) {
@@ -94,8 +147,8 @@ final class ForwardingLinkServer {
         }
     }
 
-    private void send(ReplyHeader mark, long number) {
-        send(mark.text(number, 0));
+    void send(ReplyHeader mark, long number) {
+        send(mark.text(number, "0"));
     }
 
     private void send(byte[] mark) {

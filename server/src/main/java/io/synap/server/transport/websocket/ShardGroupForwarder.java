@@ -1,12 +1,10 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.topology.ShardGroupTopology;
-import io.synap.server.core.topology.ShardNotServedException;
-import io.synap.server.core.value.ResultEncoder;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,87 +13,39 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the requests and subscriptions of one connection to the shard groups that serve them. Confined to its event
- * loop.
+ * Forwards the requests and subscriptions of one connection to the own leader, or to the shard groups that serve them.
+ * Confined to its event loop.
  *
  * <p>Only this end decides where a request goes, so requests cannot loop. Requests for a shard keep their order,
  * because they are in flight to one group at a time: the next one goes elsewhere, or is executed here, only when the
  * earlier ones are answered or have come back. Each request counts as a running command of the connection, which limits
  * their number and their memory.
+ *
+ * <p>A follower does not know the shards of a request. It sends all to its leader in the client's order, and the leader forwards
+ * them to other groups. The next link to a group opens only when the requests of the last one are settled.
  */
 final class ShardGroupForwarder {
 
-    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    private static final int OWN = ShardGroupTopology.OWN;
+    private static final int UNAUTHORIZED = 401;
+    private static final int SERVER_ERROR = 500;
+    private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LOOK_MILLIS);
 
-    /** A forwarded request without a reply. */
-    private static final class ForwardedRequest {
-        final WebSocketCommandCall call;
+    /** What the unanswered requests before the present one are. */
+    private static final class Predecessors {
+        /** The shards of those that wait here. */
+        long heldShards;
 
-        /** The one that decides where it goes. */
-        int shard;
+        boolean forLeader;
+        boolean write;
 
-        /** Bit i is shard i. None if it follows a subscription. */
-        long shards;
-
-        /** The name of the subscription that it is about; null for none. */
-        final @Nullable String follows;
-
-        /** Where it is; null while it waits here. */
-        @Nullable
-        ForwardingLinkClient link;
-
-        /** When it was sent, or when it may be sent. */
-        long sentNanos = System.nanoTime();
-
-        /** The time in another group does not count, because a request can wait for messages there. */
-        long deadlineNanos = sentNanos + WAIT_NANOS_MAX;
-
-        ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String follows) {
-            this.call = call;
-            this.shard = shard;
-            this.shards = shards;
-            this.follows = follows;
-        }
-    }
-
-    /** Keeps the name of a subscription that another group has, or is asked for. */
-    private final class RemoteSubscription implements SubscriptionHandle {
-        final String name;
-        final int shard;
-
-        /** Null until it is open. */
-        @Nullable
-        ForwardingLinkClient link;
-
-        RemoteSubscription(String name, int shard) {
-            this.name = name;
-            this.shard = shard;
-        }
-
-        @Override
-        public void ensureHere() {
-            asked = name;
-            throw ShardNotServedException.moving(shard);
-        }
-
-        @Override
-        public void describe(ResultEncoder out) {
-            out.name("served_by_group").number(groups.owner(shard));
-        }
-
-        @Override
-        public void resume() {
-            // The other group sends the events.
-        }
-
-        @Override
-        public void close() {
-            // It ends there with its link.
-        }
+        /** Whether one would be overtaken by a request to the own leader. */
+        boolean elsewhere;
     }
 
     private final WebSocketConnection connection;
@@ -104,25 +54,37 @@ final class ShardGroupForwarder {
     /** By {@link WebSocketCommandCall#number}, which is the client's order. */
     private final TreeMap<Long, ForwardedRequest> requests = new TreeMap<>();
 
-    /** By the numbers of the requests that open them. */
-    private final Map<Long, RemoteSubscription> subscriptions = new HashMap<>();
+    private final RemoteSubscriptions subscriptions;
 
     private final Map<Integer, ForwardingLinkClient> links = new HashMap<>();
 
     /** Groups for which a request has waited without success. Further ones fail at once, so that they do not hold up the connection. */
     private final Set<Integer> leaderless = new HashSet<>();
 
-    /** The subscription that the present command has asked for. */
-    private @Nullable String asked;
-
-    /** A request that may end a subscription. Commands wait for it, because they can use the name again. */
+    /** A request that may end a subscription, or that runs here after earlier writes. Commands wait for it. */
     private @Nullable ForwardedRequest closing;
 
     private boolean retryScheduled;
+    private long usedNanos = System.nanoTime();
 
     ShardGroupForwarder(WebSocketConnection connection) {
         this.connection = connection;
         this.groups = connection.loop().commands().access().groups();
+        this.subscriptions = new RemoteSubscriptions(connection);
+    }
+
+    RemoteSubscriptions subscriptions() {
+        return subscriptions;
+    }
+
+    /** Whether such a request before this one has no answer yet. */
+    boolean hasBefore(long number, Predicate<ForwardedRequest> which) {
+        for (ForwardedRequest each : requests.headMap(number).values()) {
+            if (which.test(each)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean isBlocked() {
@@ -140,24 +102,19 @@ final class ShardGroupForwarder {
 
     /** Takes a request. The next turn sends it. */
     void add(WebSocketCommandCall call, int shard, long shards) {
-        String follows = asked;
-        asked = null;
+        String follows = subscriptions.takeAsked();
         ForwardedRequest request = new ForwardedRequest(call, shard, follows == null ? shards : 0, follows);
         requests.put(call.number(), request);
-        if (follows != null && !call.commandName().equals("subscription.credit")) {
+        if (call.awaitsWrites() || (follows != null && !call.commandName().equals("subscription.credit"))) {
             closing = request;
         }
-        String opens = call.subscriptionName();
-        if (opens != null) {
-            RemoteSubscription away = new RemoteSubscription(opens, shard);
-            subscriptions.put(call.number(), away);
-            connection.session().reserve(opens, call.commandName(), away);
-        }
+        subscriptions.reserve(call, shard);
         connection.touch();
     }
 
     /** Sends or executes the waiting requests as far as their order allows. */
     void turn() {
+        updateLinks();
         for (ForwardingLinkClient link : links.values()) {
             link.renewLogin();
             link.busyShards = 0;
@@ -168,31 +125,85 @@ final class ShardGroupForwarder {
             }
         }
         long now = System.nanoTime();
-        long held = 0;
+        Predecessors before = new Predecessors();
         for (ForwardedRequest each : List.copyOf(requests.values())) {
-            if (each.link != null || connection.isClosing()) {
-                continue;
-            }
-            if (now - each.deadlineNanos > 0) {
-                giveUp(each);
-            } else if ((each.shards & held) == 0 && now - each.sentNanos >= 0) {
-                start(each, now);
+            if (each.link == null && !connection.isClosing()) {
+                advance(each, before, now);
             }
             // If it was executed here, it can have been added again.
             ForwardedRequest left = requests.get(each.call.number());
-            if (left != null && left.link == null) {
-                held |= left.shards;
-                scheduleRetry();
+            if (left != null) {
+                note(left, before);
             }
         }
         List.copyOf(links.values()).forEach(ForwardingLinkClient::flush);
     }
 
+    /** Ends the links that former leaders have drained, and opens that of a subscription by path. */
+    private void updateLinks() {
+        for (ForwardingLinkClient link : List.copyOf(links.values())) {
+            if (link.isDraining() && !hasBefore(Long.MAX_VALUE, each -> each.link == link)) {
+                link.close();
+                lost(link, CloseCode.GOING_AWAY, "");
+            }
+        }
+        if (failover().forwardedPath() != null && !connection.isClosing() && link(OWN) == null) {
+            scheduleRetry();
+        }
+    }
+
+    private ConnectionFailover failover() {
+        return connection.commands().failover();
+    }
+
+    private void note(ForwardedRequest request, Predecessors before) {
+        before.forLeader |= request.isForLeader();
+        before.write |= request.writes();
+        if (request.link == null) {
+            before.heldShards |= request.shards;
+            before.elsewhere |= request.follows == null;
+            scheduleRetry();
+        } else {
+            before.elsewhere |= request.link != links.get(OWN) && !request.call.waits();
+        }
+    }
+
+    private void advance(ForwardedRequest request, Predecessors before, long now) {
+        if (connection.loop().isFollower()) {
+            request.shard = ShardGroupTopology.LEADER;
+            request.shards = 0;
+        }
+        if (request.call.awaitsWrites()) {
+            if (connection.loop().isFollower() ? !before.write : !before.forLeader) {
+                executeHere(request);
+            }
+        } else if (now - request.deadlineNanos > 0) {
+            giveUp(request);
+        } else if (request.isForLeader()) {
+            startOnLeader(request, before, now);
+        } else if ((request.shards & before.heldShards) == 0 && now - request.sentNanos >= 0) {
+            start(request, now);
+        }
+    }
+
+    private void startOnLeader(ForwardedRequest request, Predecessors before, long now) {
+        boolean isRemote =
+                connection.commands().link() == null && (connection.loop().isFollower() || request.call.isForPath());
+        if (isRemote) {
+            ForwardingLinkClient link = link(OWN);
+            if (link != null && link.isOpen() && !before.elsewhere) {
+                send(request, link, now);
+            }
+        } else if (!before.forLeader) {
+            executeHere(request);
+        }
+    }
+
     private void start(ForwardedRequest request, long now) {
         if (request.follows != null) {
-            if (!(connection.session().peek(request.follows) instanceof RemoteSubscription away)) {
+            if (!(connection.session().peek(request.follows) instanceof RemoteSubscriptions.Placeholder away)) {
                 executeHere(request);
-            } else if (away.link != null) {
+            } else if (away.link != null && away.link.isOpen()) {
                 send(request, away.link, now);
             }
             return;
@@ -214,13 +225,21 @@ final class ShardGroupForwarder {
     /** Null if the group has no leader. */
     private @Nullable ForwardingLinkClient link(int group) {
         ForwardingLinkClient link = links.get(group);
-        Server leader = link == null ? groups.leader(group) : null;
+        Server leader = link == null ? leader(group) : null;
         if (leader != null && leader.ports().http() != 0) {
             link = new ForwardingLinkClient(connection, this);
             links.put(group, link);
-            link.connect(leader);
+            link.connect(leader, group == OWN ? failover().forwardedPath() : null);
         }
         return link;
+    }
+
+    private @Nullable Server leader(int group) {
+        return group == OWN ? connection.loop().readyLeader() : groups.leader(group);
+    }
+
+    private int groupOf(ForwardedRequest request) {
+        return request.shard == ShardGroupTopology.LEADER ? OWN : groups.server(request.shard);
     }
 
     /** Whether requests for these shards are in flight on another link than this one. */
@@ -242,22 +261,23 @@ final class ShardGroupForwarder {
         link.busyShards |= request.shards;
         request.link = link;
         request.sentNanos = now;
-        WebSocketCommandCall call = request.call;
-        String opens = Objects.requireNonNullElse(call.subscriptionName(), "");
-        link.send(
-                new ForwardedRequestHeader(call.number(), request.shards, reopened, call.ageMillis(), opens),
-                call.encoded());
+        connection.loop().count(MemberLinks.Event.FORWARDED);
+        link.send(request.call.header(request.shards, reopened, request.isForLeader()), request.call.encoded());
     }
 
     private void executeHere(ForwardedRequest request) {
         if (!areBusy(request.shards, null) && !connection.commands().isHeld()) {
-            ended(request.call.number());
+            subscriptions.ended(request.call.number());
             connection.commands().executeAgain(remove(request.call.number()).call);
         }
     }
 
     private void giveUp(ForwardedRequest request) {
-        int group = groups.server(request.shard);
+        if (request.isForLeader()) {
+            failover().closeWithoutLeader();
+            return;
+        }
+        int group = groupOf(request);
         ForwardingLinkClient link = links.get(group);
         boolean unreached = group != 0 && group != groups.self() && (link == null || !link.isOpen());
         if (unreached) {
@@ -279,6 +299,8 @@ final class ShardGroupForwarder {
 
     private ForwardedRequest remove(long number) {
         ForwardedRequest request = Objects.requireNonNull(requests.remove(number));
+        usedNanos = System.nanoTime();
+        failover().discardFence();
         if (request == closing) {
             closing = null;
         }
@@ -287,67 +309,104 @@ final class ShardGroupForwarder {
 
     // What the links report.
 
+    /** The answer arrives next. Returns whether it is for the client. */
+    boolean answering(long number) {
+        WebSocketCommandCall call = Objects.requireNonNull(requests.get(number)).call;
+        call.announceAnswer(subscriptions.has(number));
+        return !call.isResubscription();
+    }
+
     /** The answer is in the client's output. */
     void answered(long number) {
         ForwardedRequest request = remove(number);
-        RemoteSubscription opened = subscriptions.get(number);
-        if (opened != null) {
-            opened.link = request.link;
-        }
+        subscriptions.opened(request);
         request.call.abandon();
     }
 
     void returned(ForwardingLinkClient link, long number, int shard) {
         ForwardedRequest request = Objects.requireNonNull(requests.get(number));
-        long now = System.nanoTime();
         link.closedShards |= request.shards;
-        request.link = null;
-        request.shard = shard;
-        request.shards |= 1L << shard;
-        request.deadlineNanos += now - request.sentNanos;
+        if (shard != ShardGroupTopology.LEADER) {
+            request.shard = shard;
+            request.shards |= 1L << shard;
+        }
         // This node needs a moment to learn where the shard is.
-        request.sentNanos = now + LOOK_NANOS;
+        request.takeBack(LOOK_NANOS);
     }
 
-    /** Answers a request that no group has executed. */
+    /** Answers a request for which no other node has a reply. */
     void fail(long number, ErrorCode code) {
-        ended(number);
-        remove(number).call.refuse(code);
-    }
-
-    /** Releases the name of the subscription that a request has opened, if any. */
-    void ended(long number) {
-        RemoteSubscription away = subscriptions.remove(number);
-        if (away != null) {
-            connection.session().release(away.name);
+        if (!connection.isClosing()) {
+            subscriptions.ended(number);
+            remove(number).call.refuse(code);
         }
     }
 
-    /** A link could not be opened. It is retried, unless the client is not known there. */
-    void unreachable(ForwardingLinkClient link) {
-        if (link.isRefused()) {
+    /**
+     * A link could not be opened. It is retried, unless the client is refused there.
+     *
+     * @param status that of the handshake; 0 without a response
+     */
+    void unreachable(ForwardingLinkClient link, int status) {
+        boolean hasPath = link == links.get(OWN) && failover().forwardedPath() != null;
+        if (hasPath && status != 0 && status < SERVER_ERROR) {
+            connection.close(CloseCode.ofStatus(status), "the leader has refused the subscription");
+        } else if (status == UNAUTHORIZED) {
             for (ForwardedRequest each : List.copyOf(requests.values())) {
-                if (each.link == null && each.follows == null && links.get(groups.server(each.shard)) == link) {
+                if (each.link == null && each.follows == null && links.get(groupOf(each)) == link) {
                     fail(each.call.number(), ErrorCode.WRONG_CREDENTIALS);
                 }
             }
         }
         links.values().remove(link);
+        scheduleRetry();
     }
 
-    /** Nobody knows what has happened to the requests on a link, so the client loses its connection as it would lose its own. */
-    void lost(ForwardingLinkClient link, int code) {
+    /** A link has ended. If the other node has closed it because of the client, the client gets the same close code. */
+    void lost(ForwardingLinkClient link, int code, String reason) {
+        boolean isOwn = link == links.get(OWN);
         links.values().remove(link);
-        if (code == CloseCode.DISCONNECTED) {
-            connection.close(code, "an operator of another group has disconnected the client");
-        } else if (requests.values().stream().anyMatch(each -> each.link == link)
-                || subscriptions.values().stream().anyMatch(each -> each.link == link)) {
-            if (code == CloseCode.UNAUTHENTICATED) {
-                connection.close(
-                        code, "the client is not authenticated in another group, or its permissions have changed");
-            } else {
-                connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the connection to another group is lost");
+        List<ForwardedRequest> inFlight =
+                requests.values().stream().filter(each -> each.link == link).toList();
+        boolean isUsed = !inFlight.isEmpty()
+                || subscriptions.isAnyOn(link)
+                || (isOwn && failover().dependsOnLeader());
+        boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
+        if (code == CloseCode.DISCONNECTED || (isUsed && !hasFailed)) {
+            connection.close(code, reason);
+        } else if (isUsed && (link.isCut() || !connection.loop().servesOwnClients())) {
+            failover().closeWithLeaderLost();
+        } else if (!isOwn || failover().survivesLeader()) {
+            repeat(inFlight);
+            subscriptions.lost(link);
+            connection.touch();
+        }
+    }
+
+    private void repeat(List<ForwardedRequest> inFlight) {
+        ForwardedRequest.unrepeatable(inFlight).forEach(each -> fail(each.call.number(), ErrorCode.LEADER_LOST));
+        for (ForwardedRequest each : inFlight) {
+            if (requests.containsKey(each.call.number())) {
+                connection.loop().count(MemberLinks.Event.REPEATED);
+                each.call.repeated();
+                each.takeBack(0);
+                if (!subscriptions.has(each.call.number())) {
+                    subscriptions.reserve(each.call, each.shard);
+                }
             }
+        }
+    }
+
+    /** Closes the link to the own leader if it is idle, so that a subscriber costs the leader no socket. */
+    void sweep(long now) {
+        ForwardingLinkClient link = links.get(OWN);
+        if (link != null
+                && requests.isEmpty()
+                && now - usedNanos > IDLE_NANOS_MAX
+                && !subscriptions.isAnyOn(link)
+                && !failover().dependsOnLeader()) {
+            links.remove(OWN);
+            link.close();
         }
     }
 

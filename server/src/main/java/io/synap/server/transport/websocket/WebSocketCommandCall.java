@@ -1,22 +1,35 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.DurabilityRequirement;
-import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.LeaderRequiredException;
+import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookSession;
 import io.synap.server.core.logging.RequestIdGenerator;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.LargeValueBody;
-import io.synap.server.core.value.ResultEncoder;
+import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketCommandCall extends WebSocketCall {
     /** The limit of forwarding attempts for a request. Each retry follows a shard migration. */
     private static final int ATTEMPTS_MAX = 100;
+
+    /** A larger request is not kept to resume its subscription. */
+    private static final int KEPT_BYTES_MAX = 4096;
 
     private final SubprotocolCodec.Request request;
     private final IdempotencySessionId session;
@@ -34,6 +50,16 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     private long waitedMillis;
     private int attempts;
+
+    /** How often a leader was lost with it. */
+    private int repeats;
+
+    /** Where its subscription continues; null unless it is resumed. */
+    private @Nullable SubscriptionProgress progress;
+
+    private boolean resubscription;
+    private boolean numbered;
+    private boolean awaitsWrites;
 
     /** Whether it is a command that only the subscription of the path knows. */
     private boolean forPath;
@@ -48,24 +74,6 @@ final class WebSocketCommandCall extends WebSocketCall {
     private DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
 
     private @Nullable SynapException error;
-
-    /** An error in the format of the hivellm/synap-compatible API. */
-    private static final class PublishedError extends SubscriptionEvent {
-        private final SynapException reason;
-
-        PublishedError(SynapException reason) {
-            super("error", null);
-            this.reason = reason;
-        }
-
-        @Override
-        protected void members(ResultEncoder out) {
-            out.name("error")
-                    .text(String.valueOf(reason.getMessage()))
-                    .name("code")
-                    .text(reason.code().name());
-        }
-    }
 
     /**
      * @param session the session that the connection named last
@@ -84,6 +92,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         this.forwardingHeader = forwardingHeader;
         if (forwardingHeader != null) {
             waitedMillis = forwardingHeader.waitedMillis();
+            repeats = forwardingHeader.repeat() ? 1 : 0;
+            progress = forwardingHeader.progress();
             subscriptionName(forwardingHeader.subscription().isEmpty() ? null : forwardingHeader.subscription());
         }
     }
@@ -94,7 +104,90 @@ final class WebSocketCommandCall extends WebSocketCall {
         next.attempts = attempts + 1;
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());
+        next.repeats = repeats;
+        next.progress = progress;
+        next.resubscription = resubscription;
         return next;
+    }
+
+    /** A request that opens the same subscription again. Its reply is not for the client. */
+    WebSocketCommandCall resubscription(SubscriptionProgress from) {
+        WebSocketCommandCall next = again();
+        next.counted(Objects.requireNonNull(command()), commandLoop().commands().counter(commandName()));
+        next.attempts = 0;
+        next.repeats = 1;
+        next.progress = from;
+        next.resubscription = true;
+        return next;
+    }
+
+    boolean isResubscription() {
+        return resubscription;
+    }
+
+    boolean isNumbered() {
+        return numbered;
+    }
+
+    boolean isForPath() {
+        return forPath;
+    }
+
+    /** Whether it runs here once the connection's earlier writes are answered. */
+    boolean awaitsWrites() {
+        return awaitsWrites;
+    }
+
+    int repeats() {
+        return repeats;
+    }
+
+    void repeated() {
+        repeats++;
+    }
+
+    @Override
+    protected boolean isRepeat() {
+        return repeats > 0;
+    }
+
+    @Nullable
+    ForwardedRequestHeader forwardingHeader() {
+        return forwardingHeader;
+    }
+
+    /** The header with which it is forwarded. */
+    ForwardedRequestHeader header(long shards, long reopened, boolean toOwnLeader) {
+        String opens = Objects.requireNonNullElse(subscriptionName(), "");
+        List<String> followed = toOwnLeader ? WebSocketRequestRouting.followedNames(this) : List.of();
+        return new ForwardedRequestHeader(number, shards, reopened, ageMillis(), opens, isRepeat(), progress, followed);
+    }
+
+    @Override
+    protected boolean follows(PermissionDomain domain, byte[] name) {
+        return super.follows(domain, name)
+                || (forwardingHeader != null
+                        && forwardingHeader.followed().contains(HexFormat.of().formatHex(name)));
+    }
+
+    @Override
+    protected RequestRoute route(CommandSpec command) {
+        RequestRoute route = WebSocketRequestRouting.route(this, command);
+        awaitsWrites = route == RequestRoute.FENCED
+                && connection.commands().hasForwardedBefore(number, ForwardedRequest::writes);
+        if (route == RequestRoute.FORWARDED && connection.commands().link() == null) {
+            // On a node that was just elected, these wait for the requests that the former leader had.
+            awaitsWrites = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
+            if (command.has(CommandTrait.LEADER_SUBSCRIPTION)) {
+                subscriptionName(connection.session().name(payload, subscriptionName()));
+            }
+        }
+        return awaitsWrites ? RequestRoute.FORWARDED : route;
+    }
+
+    @Override
+    protected CompletableFuture<Long> nextFence(MemberLinks links) {
+        return connection.commands().failover().fence(links);
     }
 
     long number() {
@@ -129,19 +222,32 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     protected boolean forward(int shard) {
-        if (forPath || connection.isClosing() || attempts > ATTEMPTS_MAX) {
+        boolean toLeader = shard == ShardGroupTopology.LEADER;
+        if ((forPath && !toLeader) || connection.isClosing() || attempts > ATTEMPTS_MAX) {
             return false;
         }
         closeLarge();
         ForwardingLinkServer link = connection.commands().link();
-        if (link != null && forwardingHeader != null) {
-            link.returnToSender(forwardingHeader, shard);
+        if (link != null
+                && forwardingHeader != null
+                && (!link.isFromOwnGroup()
+                        || link.hasResigned()
+                        || connection.loop().isFollower())) {
+            if (!resubscription) {
+                link.returnToSender(forwardingHeader, link.isFromOwnGroup() ? ShardGroupTopology.LEADER : shard);
+            }
             abandon();
-        } else {
-            connection
-                    .commands()
-                    .forward(this, shard, 1L << shard | commandLoop().access().refusedShards());
+            return true;
         }
+        if (forPath && link == null) {
+            connection.commands().failover().forwardPath();
+        }
+        connection
+                .commands()
+                .forward(
+                        this,
+                        shard,
+                        toLeader ? 0 : 1L << shard | commandLoop().access().refusedShards());
         return true;
     }
 
@@ -161,12 +267,21 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
         CommandExecutor commands = connection.loop().commands();
         SubscriptionHandle own = connection.pathSubscription();
-        forPath = own != null && commands.commands().find(command) == null;
+        forPath = (own != null || connection.commands().isPathForwarded())
+                && commands.commands().find(command) == null;
         SubscriptionHandle.Command ofPath = own != null && forPath ? own.command(command) : null;
         IdempotencySequencer inSession = request.session(session);
         durability = request.durability();
         published = forPath && connection.dialect() == ApiDialect.SHORT;
         payload = ofPath == null ? request.payload() : request.all();
+        payload = progress == null ? payload : progress.applyTo(payload);
+        numbered = inSession != null;
+        if (forPath && own == null) {
+            throw new LeaderRequiredException();
+        }
+        if (attempts == 0 && connection.loop().isMember() && command.startsWith("transaction.")) {
+            connection.commands().failover().noteTransaction(command, payload, number);
+        }
         connection.codec().begin(out(), request);
         if (ofPath == null) {
             commands.execute(this, command, inSession, this);
@@ -234,34 +349,50 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     protected void send(long position) {
+        boolean resumable = !hasFailed() && connection.loop().isMember() && trackSubscription();
         count(System.nanoTime() - startNanos());
         endSpan();
         SynapException wrong = error;
         if (wrong != null) {
             connection.loop().metrics().refused(wrong.code());
         }
-        if (wrong != null && connection.loop().isForNextLeader(wrong.code())) {
-            // The connection would end in a moment anyway. Without a reply, the client repeats the command on the next.
+        if (wrong != null
+                && connection.loop().isMember()
+                && connection.commands().failover().takesError(this, wrong.code())) {
             connection.commands().done(this);
-            connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
             return;
         }
-        if (published) {
-            connection.commands().executed(this, wrong == null ? null : new PublishedError(wrong));
-            return;
-        }
-        ForwardingLinkServer link = connection.commands().link();
-        if (link != null && forwardingHeader != null) {
-            if (forwardingHeader.isLogin()) {
-                connection.commands().executed(this, null);
-                link.loggedIn(!hasFailed());
-                return;
-            }
-            link.answers(forwardingHeader, hasFailed() ? null : subscriptionName());
-        } else if (commandName().equals("connection.auth")
+        if (commandName().equals("connection.auth")
                 && !hasFailed()
                 && connection.loop().isMember()) {
             connection.commands().loggedIn(encoded());
+        }
+        ForwardingLinkServer link = connection.commands().link();
+        if (published) {
+            connection.commands().executed(this, wrong == null ? null : new PublishedError(wrong));
+            if (link != null && forwardingHeader != null) {
+                link.send(ReplyHeader.DONE, forwardingHeader.number());
+                connection.flush(position);
+            }
+            return;
+        }
+        if (link != null && forwardingHeader != null && forwardingHeader.isLogin()) {
+            connection.commands().executed(this, null);
+            link.loggedIn(!hasFailed());
+            return;
+        }
+        announceAnswer(!hasFailed());
+        if (resubscription) {
+            connection.commands().executed(this, null);
+            startSubscription();
+            return;
+        }
+        if (link != null && resumable) {
+            String name = Objects.requireNonNull(subscriptionName());
+            link.progress(
+                    name,
+                    SubscriptionProgress.of(
+                            Objects.requireNonNull(connection.session().sink(name))));
         }
         LargeValueBody body = large();
         connection
@@ -271,6 +402,50 @@ final class WebSocketCommandCall extends WebSocketCall {
         HookSession hookSession = wrong == null ? null : hookSession();
         if (wrong != null && hookSession != null && hookSession.isRefused()) {
             connection.close(CloseCode.of(wrong.code()), String.valueOf(wrong.getMessage()));
+        }
+    }
+
+    /** Prepares the subscription that it has opened, if any, for a failover. Returns whether another leader can resume it. */
+    private boolean trackSubscription() {
+        String name = subscriptionName();
+        ConnectionSubscriptionSink sink =
+                name == null ? null : connection.session().sink(name);
+        CommandSpec command = command();
+        if (name == null || sink == null || command == null) {
+            return false;
+        }
+        boolean onLeader = command.has(CommandTrait.LEADER_SUBSCRIPTION);
+        if (!onLeader && forwardingHeader == null && progress == null) {
+            return false;
+        }
+        sink.trackCursor();
+        if (progress != null) {
+            sink.remainingCredit(progress.credit());
+            if (!progress.equals(SubscriptionProgress.of(sink))) {
+                fail(ErrorCode.CURSOR_EXPIRED, ErrorCode.CURSOR_EXPIRED.message());
+                return false;
+            }
+        }
+        boolean resumable =
+                (command.family() == CommandFamily.QUEUE || (sink.cursor() != null && !payload.has("presence")))
+                        && encoded().length <= KEPT_BYTES_MAX;
+        if (onLeader) {
+            connection.commands().failover().subscribedOnLeader(name, resumable ? Optional.of(this) : Optional.empty());
+        }
+        return resumable;
+    }
+
+    /** Precedes the answer, wherever the request was executed. */
+    void announceAnswer(boolean subscribed) {
+        ForwardingLinkServer link = connection.commands().link();
+        if (resubscription && !subscribed) {
+            connection.commands().failover().interrupt(Objects.requireNonNull(subscriptionName()), forwardingHeader);
+        } else if (link != null && forwardingHeader != null) {
+            if (resubscription) {
+                link.resumed(forwardingHeader);
+            } else {
+                link.answers(forwardingHeader, subscribed ? subscriptionName() : null);
+            }
         }
     }
 }

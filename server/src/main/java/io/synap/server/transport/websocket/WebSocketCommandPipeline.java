@@ -5,14 +5,18 @@ import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.ProtoFrameCodec;
+import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ShardGroupConnector;
 import java.util.ArrayDeque;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The command pipeline of one WebSocket, from message to replies. Confined to its event loop. */
@@ -35,10 +39,15 @@ final class WebSocketCommandPipeline {
     /** The session that the client named last. */
     private IdempotencySessionId session = IdempotencySessionId.NONE;
 
-    /** Null unless another group has opened the connection for one of its clients. */
+    /** Null unless another node has opened the connection for one of its clients. */
     private final @Nullable ForwardingLinkServer link;
 
-    /** Null until a request needs another group. */
+    private final boolean acceptsLeaderLost;
+
+    /** Null until it is needed. */
+    private @Nullable ConnectionFailover failover;
+
+    /** Null until a request needs another node. */
     private @Nullable ShardGroupForwarder forwarder;
 
     /** The last command with which the client has logged in, for other groups; null if there was none. */
@@ -54,8 +63,11 @@ final class WebSocketCommandPipeline {
     private record Waiting(
             SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation memory) {}
 
-    WebSocketCommandPipeline(WebSocketConnection connection, boolean forGroup) {
-        this.link = forGroup ? new ForwardingLinkServer(connection) : null;
+    WebSocketCommandPipeline(WebSocketConnection connection, HttpServerExchange handshake) {
+        this.link = ShardGroupConnector.isLink(handshake)
+                ? new ForwardingLinkServer(connection, ShardGroupConnector.mode(handshake))
+                : null;
+        this.acceptsLeaderLost = WebSocketEndpoint.acceptsLeaderLost(handshake);
         this.connection = connection;
         this.codec = connection.codec();
     }
@@ -239,12 +251,78 @@ final class WebSocketCommandPipeline {
         return link;
     }
 
-    /** Forwards a request to another group. */
-    void forward(WebSocketCommandCall call, int shard, long shards) {
+    /** Whether the client prefers the error LEADER_LOST to a closed connection. */
+    boolean acceptsLeaderLost() {
+        return acceptsLeaderLost;
+    }
+
+    ConnectionFailover failover() {
+        if (failover == null) {
+            failover = new ConnectionFailover(connection);
+        }
+        return failover;
+    }
+
+    /** Null if nothing on this connection has depended on the leader. */
+    @Nullable
+    ConnectionFailover failoverIfUsed() {
+        return failover;
+    }
+
+    boolean isPathForwarded() {
+        return failover != null && failover.forwardedPath() != null;
+    }
+
+    /** Bytes have arrived, for whose requests an earlier fence is too old. */
+    void inputArrived() {
+        if (failover != null) {
+            failover.discardFence();
+        }
+    }
+
+    /** This node has stopped leading. */
+    void leadershipEnded() {
+        if (link != null) {
+            link.resign();
+        } else if (failover != null) {
+            failover.leadershipEnded();
+        }
+    }
+
+    /** Lets the requests that wait for a leader continue. */
+    void leaderChanged() {
+        if (forwarder != null) {
+            connection.touch();
+        }
+    }
+
+    void sweep(long now) {
+        if (forwarder != null) {
+            forwarder.resume();
+            forwarder.sweep(now);
+        }
+    }
+
+    ShardGroupForwarder forwarder() {
         if (forwarder == null) {
             forwarder = new ShardGroupForwarder(connection);
         }
-        forwarder.add(call, shard, shards);
+        return forwarder;
+    }
+
+    /** See {@link ShardGroupForwarder#hasBefore}. */
+    boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> which) {
+        return forwarder != null && forwarder.hasBefore(number, which);
+    }
+
+    void resubscribe(WebSocketCommandCall call) {
+        inFlight++;
+        forward(call, ShardGroupTopology.LEADER, 0);
+    }
+
+    /** Forwards a request to another node. */
+    void forward(WebSocketCommandCall call, int shard, long shards) {
+        forwarder().add(call, shard, shards);
         if (call.waits()) {
             addDeferred(call);
         }
@@ -266,7 +344,7 @@ final class WebSocketCommandPipeline {
 
     /** See {@link ShardGroupForwarder#shardsBefore}. */
     long shardsBefore(long number) {
-        return forwarder == null ? 0 : forwarder.shardsBefore(number);
+        return forwarder == null || connection.loop().isFollower() ? 0 : forwarder.shardsBefore(number);
     }
 
     byte @Nullable [] login() {

@@ -77,7 +77,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         this.context = ProtocolUpgrade.prepare(exchange, this);
         this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
         this.closing = new ClosingHandshake(context, output);
-        this.commands = new WebSocketCommandPipeline(this, forGroup);
+        this.commands = new WebSocketCommandPipeline(this, exchange);
         this.events = new WebSocketFlowControl(this);
         this.activity = new WebSocketActivityTracker(loop.settings(), System.nanoTime());
     }
@@ -168,6 +168,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             return;
         }
         activity.received(System.nanoTime());
+        commands.inputArrived();
         loop.metrics().received(0, in.readableBytes());
         inTurn = true;
         loop.commands().runner().beginBatch();
@@ -375,7 +376,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             output.flush();
         }
         events.retry();
-        commands.resumeLinks();
+        commands.sweep(now);
         if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isNearlyFull())) {
             slow("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {
@@ -437,13 +438,17 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     /** Cancels everything that is done for the client. */
     private void cancelAll() {
         session.close();
+        closePathSubscription();
+        events.clear();
+        commands.cancelAll();
+    }
+
+    void closePathSubscription() {
         ConnectionSubscriptionSink own = pathSink;
         pathSink = null;
         if (own != null) {
             own.close();
         }
-        events.clear();
-        commands.cancelAll();
     }
 
     /** Closes the connection after an unexpected error. */
@@ -484,6 +489,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     int subscriptions() {
-        return session.size() + (pathSink == null ? 0 : 1);
+        return session.size() + (pathSink == null && !commands.isPathForwarded() ? 0 : 1);
     }
 }

@@ -3,15 +3,22 @@ package io.synap.server.transport.websocket;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.MemberLink;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.value.BufferedResultEncoder;
 import io.synap.server.transport.http.HttpRoute;
 import io.synap.server.transport.http.HttpServerExchange;
@@ -25,6 +32,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
@@ -38,6 +46,9 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private static final int SCRATCH_BYTES = 16 * 1024;
     private static final int STAGED_BYTES_MAX = 256 * 1024;
+
+    private static final Field LEADER_LOST =
+            Field.string("leader_lost", "With reply, a failover fails single requests instead of the connection.");
 
     private final Loop loop;
     private final WebSocketCounters metrics;
@@ -64,6 +75,13 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         this.settings = settings;
         this.budget = budget;
         loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
+        LeaderTracker leadership = loop.node().leadership();
+        if (leadership != null) {
+            Runnable wake = () -> loop.executor()
+                    .execute(() -> connections.forEach(each -> each.commands().leaderChanged()));
+            leadership.onChange(wake);
+            loop.node().onServingChange(0, wake);
+        }
     }
 
     /** The routes that accept WebSockets: {@code /ws}, and the paths that also open a subscription. */
@@ -86,7 +104,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         for (SubscriptionRoute path : paths) {
             if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = path.query().and(CommonCommandFields.CREDIT.optional());
+                FieldSchema query = path.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
                 add(
                         routes,
                         new HttpRoute(path.command(), path.route(), exchange -> upgrade(exchange, path, query, false))
@@ -168,6 +186,52 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     /** Whether this server is a member of a cluster, which can get further groups at any time. */
     boolean isMember() {
         return loop.node().leadership() != null;
+    }
+
+    static boolean acceptsLeaderLost(HttpServerExchange handshake) {
+        return "reply".equals(handshake.query().textOrNull(LEADER_LOST));
+    }
+
+    /** See {@link LeaderForwardingPolicy#servesOwnClients}. */
+    boolean servesOwnClients() {
+        return LeaderForwardingPolicy.servesOwnClients(loop.node());
+    }
+
+    /** Whether this node forwards single requests to its leader. */
+    boolean isFollower() {
+        return loop.node().isBehindLeader() && servesOwnClients();
+    }
+
+    boolean isMemberRead(CommandSpec command) {
+        return LeaderForwardingPolicy.isMemberRead(loop.node(), command);
+    }
+
+    /** The leader, which can be this node; null unless it is known to accept writes. */
+    @Nullable
+    Server readyLeader() {
+        LeaderTracker leadership = Objects.requireNonNull(loop.node().leadership());
+        Server leader = leadership.leader();
+        MemberLink link = leadership.links().toLeader();
+        boolean isLinked = link != null && leader != null && link.peer().equals(leader.name());
+        return isLinked || !loop.node().isBehindLeader() ? leader : null;
+    }
+
+    void count(MemberLinks.Event event) {
+        Objects.requireNonNull(loop.node().leadership()).links().counter(event).increment();
+    }
+
+    @Override
+    public void leadershipEnded() {
+        List.copyOf(connections).forEach(each -> each.commands().leadershipEnded());
+    }
+
+    @Override
+    public void cutOff() {
+        for (WebSocketConnection each : List.copyOf(connections)) {
+            if (!each.upgrade().allowsStaleReads()) {
+                each.commands().failover().closeWithoutLeader();
+            }
+        }
     }
 
     CommandExecutor commands() {

@@ -69,7 +69,27 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     @Override
     public void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event) {
+        reportProgress(outlet);
         connection.events().event(outlet.head(), event);
+    }
+
+    @Override
+    public void credited(ConnectionSubscriptionSink outlet) {
+        reportProgress(outlet);
+    }
+
+    private void reportProgress(ConnectionSubscriptionSink outlet) {
+        ForwardingLinkServer link = connection.commands().link();
+        String name = outlet.name();
+        if (link != null && name != null && (outlet.remainingCredit() >= 0 || outlet.cursor() != null)) {
+            link.progress(name, SubscriptionProgress.of(outlet));
+        }
+    }
+
+    @Override
+    public boolean handsOver(ConnectionSubscriptionSink outlet) {
+        ConnectionFailover failover = connection.commands().failoverIfUsed();
+        return failover != null && connection.loop().isFollower() && failover.needsLeader(outlet.name());
     }
 
     @Override
@@ -84,6 +104,10 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     @Override
     public void released(String name) {
+        ConnectionFailover failover = connection.commands().failoverIfUsed();
+        if (failover != null) {
+            failover.released(name);
+        }
         ForwardingLinkServer link = connection.commands().link();
         if (link != null) {
             link.ended(name);

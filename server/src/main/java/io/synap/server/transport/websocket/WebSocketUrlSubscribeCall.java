@@ -1,7 +1,10 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -9,20 +12,27 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
 import io.synap.server.core.dispatch.ConnectionCommandCall;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
+import io.synap.server.core.dispatch.LeaderRequiredException;
+import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.dispatch.SubscriberSession;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.transport.http.HttpServerExchange;
+import io.synap.server.transport.http.ShardGroupConnector;
 import io.synap.server.transport.http.SubscriptionPrechecks;
 import io.synap.server.transport.http.header.QueryString;
 import io.vertx.core.MultiMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the subscription that a path denotes. Confined to its event loop. */
@@ -53,6 +63,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     private final QueryString query;
     private final MultiMap headers;
     private final String requestId;
+    private final String uri;
 
     /** Whether the handshake has left the check of permissions to this call. */
     private final boolean isUnchecked;
@@ -68,6 +79,8 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         this.query = exchange.query();
         this.headers = exchange.request().headers();
         this.requestId = exchange.requestId();
+        this.uri = exchange.request().uri();
+        runsOnMember(exchange.runsOnMember());
         this.isUnchecked = SubscriptionPrechecks.needsHook(exchange);
         this.parameters = new byte[exchange.pathParameters()][];
         NativeByteString text = new NativeByteString();
@@ -90,13 +103,58 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             query.check(shape);
         }
         RetainedHeapLimit.check();
+        if (command.has(CommandTrait.LEADER_SUBSCRIPTION) && connection.loop().isMember()) {
+            ForwardedPathSubscription onLeader = onLeader(command);
+            if (connection.loop().isFollower()) {
+                throw new LeaderRequiredException();
+            }
+            var _ = onLeader.confirm();
+        }
         ConnectionSubscriptionSink own = new ConnectionSubscriptionSink(
                 new WebSocketSubscriber(connection),
                 null,
                 ConnectionCommandCall.kindOf(path.command()),
                 SubscriptionRegistry.credit(query));
-        own.opened(path.source().open(this, own));
+        SubscriptionHandle subscription = path.source().open(this, own);
+        own.opened(subscription);
         outlet = own;
+        whenReady(subscription, () -> {});
+    }
+
+    /** The handshake has passed the fence. */
+    @Override
+    protected RequestRoute route(CommandSpec command) {
+        return connection.loop().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
+    }
+
+    private ForwardedPathSubscription onLeader(CommandSpec command) {
+        Map<String, String> ofLoki = new HashMap<>();
+        for (String name : List.of("x-scope-orgid", "x-loki-response-encoding-flags")) {
+            if (headers.contains(name)) {
+                ofLoki.put(name, upgradeHeader(name));
+            }
+        }
+        ForwardedPathSubscription subscription = new ForwardedPathSubscription(
+                new ShardGroupConnector.Target(uri, ofLoki),
+                command.family() == CommandFamily.QUEUE && !query.has(CommonCommandFields.CREDIT));
+        connection.commands().failover().pathOnLeader(subscription);
+        return subscription;
+    }
+
+    @Override
+    protected boolean forward(int shard) {
+        if (shard != ShardGroupTopology.LEADER) {
+            return false;
+        }
+        connection.commands().opened(this);
+        ForwardingLinkServer link = connection.commands().link();
+        if (link != null) {
+            link.resign();
+        } else {
+            var _ = onLeader(CommandCatalogue.get(path.command()));
+            connection.commands().failover().forwardPath();
+        }
+        return true;
     }
 
     @Override
@@ -173,6 +231,9 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         ConnectionSubscriptionSink opened = outlet;
         SubscriptionHandle subscription = opened == null ? null : opened.subscription();
         if (refused != null || opened == null || subscription == null) {
+            if (opened != null) {
+                opened.close();
+            }
             ErrorCode code = refused == null ? ErrorCode.INTERNAL : refused.code();
             connection.refuse(this, code, refused == null ? code.message() : String.valueOf(refused.getMessage()));
             return;

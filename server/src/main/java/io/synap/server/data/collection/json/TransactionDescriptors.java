@@ -54,7 +54,8 @@ public final class TransactionDescriptors {
             .of(ResourceKind.KEY, KEYS)
             .takes(KEYS, optional(CLIENT_ID))
             .answers(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
-            .at(post("/transaction/watch").compatible());
+            .at(post("/transaction/watch").compatible())
+            .with(CommandTrait.ON_LEADER);
 
     private TransactionDescriptors() {}
 

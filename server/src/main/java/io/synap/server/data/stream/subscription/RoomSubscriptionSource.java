@@ -2,15 +2,19 @@ package io.synap.server.data.stream.subscription;
 
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.server.core.dispatch.CommandCall;
+import io.synap.server.core.dispatch.LeaderRequiredException;
 import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.security.Namespace;
+import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.data.presence.PresenceFanOutRegistry;
@@ -93,9 +97,20 @@ public final class RoomSubscriptionSource {
         Bytes name = Bytes.of(store.room.toArray());
         if (given.flag(StreamDescriptors.CREATE) && !store.exists()) {
             call.allowed().requireToo(Permission.CONFIGURE, store.room);
-            var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
+            create(name);
         }
         return open(name, start, Data.NATURAL, "", attendance, sink);
+    }
+
+    private void create(Bytes name) {
+        try {
+            var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
+        } catch (SynapException refused) {
+            throw refused.code() == ErrorCode.READ_ONLY
+                    ? new LeaderRequiredException(
+                            refused, link -> link.send(MemberLink.Kind.CREATE_ROOM, name.toArray()))
+                    : refused;
+        }
     }
 
     private SubscriptionStartPosition start(

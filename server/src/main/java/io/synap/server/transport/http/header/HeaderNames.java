@@ -56,6 +56,9 @@ public final class HeaderNames {
     /** Marks a WebSocket that another group has opened for one of its clients. */
     public static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
 
+    /** What the node that has opened such a WebSocket understands. */
+    public static final CharSequence LINK_MODE = HttpHeaders.createOptimized("x-synap-link-mode");
+
     public static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
     public static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     public static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");

@@ -1,0 +1,24 @@
+package io.synap.server.core.dispatch;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.topology.MemberLink;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Aborts a handler that has changed nothing, because it needs the leader. A request that cannot be forwarded fails with this error. */
+public final class LeaderRequiredException extends SynapException {
+    /** Null if the leader has to execute the whole request. */
+    final transient @Nullable Consumer<MemberLink> prerequisite;
+
+    public LeaderRequiredException() {
+        super(ErrorCode.NO_LEADER);
+        prerequisite = null;
+    }
+
+    /** @param prerequisite asks the leader for a write, after which the handler runs here again */
+    public LeaderRequiredException(SynapException refusal, Consumer<MemberLink> prerequisite) {
+        super(refusal.code(), String.valueOf(refusal.getMessage()));
+        this.prerequisite = prerequisite;
+    }
+}

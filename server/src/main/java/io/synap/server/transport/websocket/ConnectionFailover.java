@@ -1,0 +1,221 @@
+package io.synap.server.transport.websocket;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.command.ApiDialect;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
+import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a WebSocket that depends on the leader, and what happens to it when the leader changes. Confined to its event loop. */
+final class ConnectionFailover {
+    /** A connection with more open transactions counts as having one until it ends. */
+    private static final int TRANSACTIONS_MAX = 64;
+
+    private final WebSocketConnection connection;
+
+    /** The subscriptions that this node serves as the leader, each with its request if it can be resumed. */
+    private final Map<String, Optional<WebSocketCommandCall>> onLeader = new HashMap<>();
+
+    /** The MULTI and WATCH states that the leader keeps for the client. */
+    private final Set<String> transactions = new HashSet<>();
+
+    /** The number of the last request that has ended one of them. */
+    private long transactionEnd;
+
+    private @Nullable ForwardedPathSubscription path;
+    private boolean isPathForwarded;
+
+    /** A fence that began after all requests that are read had arrived, and after all replies so far. */
+    private @Nullable CompletableFuture<Long> fence;
+
+    ConnectionFailover(WebSocketConnection connection) {
+        this.connection = connection;
+    }
+
+    CompletableFuture<Long> fence(MemberLinks links) {
+        if (fence == null) {
+            fence = links.fence();
+        }
+        return fence;
+    }
+
+    void discardFence() {
+        fence = null;
+    }
+
+    /** Notes a command {@code transaction.*}. Another leader would execute the queued writes one by one. */
+    void noteTransaction(String command, JsonObjectReader payload, long number) {
+        JsonNode id = payload.find("client_id");
+        if (id == null || transactions.size() > TRANSACTIONS_MAX) {
+            return;
+        }
+        String client = UUID.nameUUIDFromBytes(id.asText().getBytes(StandardCharsets.UTF_8))
+                .toString();
+        switch (command) {
+            case "transaction.multi", "transaction.watch" -> transactions.add(command + client);
+            case "transaction.unwatch" -> transactions.remove("transaction.watch" + client);
+            case "transaction.exec", "transaction.discard" -> {
+                transactions.removeIf(each -> each.endsWith(client));
+                transactionEnd = number;
+            }
+            default -> {}
+        }
+    }
+
+    private boolean isInTransaction() {
+        return !transactions.isEmpty()
+                || connection
+                        .commands()
+                        .hasForwardedBefore(transactionEnd + 1, each -> each.call.number() == transactionEnd);
+    }
+
+    /** Whether the link to the leader matters also without requests and named subscriptions. */
+    boolean dependsOnLeader() {
+        return isPathForwarded || isInTransaction();
+    }
+
+    /** The subscription of the connection's path needs the leader. */
+    void pathOnLeader(ForwardedPathSubscription subscription) {
+        path = subscription;
+    }
+
+    /** Serves the path's subscription by a link from here on. If this node is elected, the link leads to itself. */
+    void forwardPath() {
+        if (path != null && !isPathForwarded) {
+            isPathForwarded = true;
+            connection.closePathSubscription();
+            var _ = connection.commands().forwarder();
+            connection.touch();
+        }
+    }
+
+    @Nullable
+    ForwardedPathSubscription forwardedPath() {
+        return isPathForwarded ? path : null;
+    }
+
+    void subscribedOnLeader(String name, Optional<WebSocketCommandCall> request) {
+        onLeader.put(name, request);
+    }
+
+    void released(String name) {
+        onLeader.remove(name);
+    }
+
+    /** Whether a subscription of this node needs the leader; null names that of the path. */
+    boolean needsLeader(@Nullable String name) {
+        return name == null ? path != null : onLeader.containsKey(name);
+    }
+
+    /** This node has stopped leading. */
+    void leadershipEnded() {
+        if (survivesLeader()) {
+            forwardPath();
+            Map.copyOf(onLeader).forEach((name, request) -> {
+                ConnectionSubscriptionSink sink = connection.session().sink(name);
+                if (sink != null) {
+                    request.ifPresentOrElse(
+                            call -> resubscribe(call, SubscriptionProgress.of(sink)), () -> interrupt(name, null));
+                }
+            });
+        }
+    }
+
+    /** Closes the connection and returns false, unless it can continue with another leader. */
+    boolean survivesLeader() {
+        if (isInTransaction()) {
+            connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader has changed during a transaction");
+        } else if (path != null && !path.survivesFailover()) {
+            closeWithLeaderLost();
+        }
+        return !connection.isClosing();
+    }
+
+    /** Opens a subscription on the next leader. The client gets no second confirmation. */
+    void resubscribe(WebSocketCommandCall opening, SubscriptionProgress progress) {
+        release(Objects.requireNonNull(opening.subscriptionName()));
+        connection.loop().count(MemberLinks.Event.RESUBSCRIBED);
+        connection.commands().resubscribe(opening.resubscription(progress));
+    }
+
+    /**
+     * Tells the client that a failover has ended a subscription.
+     *
+     * @param header that of its request, if a member has forwarded it
+     */
+    void interrupt(String name, @Nullable ForwardedRequestHeader header) {
+        release(name);
+        ForwardingLinkServer member = connection.commands().link();
+        if (member != null && header != null) {
+            member.send(ReplyHeader.INTERRUPTED, header.number());
+        } else if (connection.commands().acceptsLeaderLost()) {
+            new ConnectionSubscriptionSink(new WebSocketSubscriber(connection), name, "", 0)
+                    .end(new SynapException(ErrorCode.LEADER_LOST, "the leader has changed; subscribe again"));
+        } else {
+            closeWithLeaderLost();
+        }
+    }
+
+    private void release(String name) {
+        ForwardingLinkServer member = connection.commands().link();
+        if (member != null) {
+            member.suspended(name);
+        }
+        connection.session().release(name);
+    }
+
+    void closeWithLeaderLost() {
+        connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader was lost during a request or subscription");
+    }
+
+    void closeWithoutLeader() {
+        connection.close(CloseCode.of(ErrorCode.NO_LEADER), "this member reaches no leader; connect to another one");
+    }
+
+    /** Handles an error that a failover has caused. Returns false if it is sent as the reply. */
+    boolean takesError(WebSocketCommandCall call, ErrorCode code) {
+        boolean isInterrupted = connection.loop().isForNextLeader(code);
+        if (isInterrupted && !connection.loop().servesOwnClients()) {
+            // The connection would end in a moment anyway. Without a reply, the client repeats the command on the next.
+            connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
+            return true;
+        }
+        // The refusal of a repeat would say that the first attempt was not executed either.
+        boolean isLost = isInterrupted
+                || code == ErrorCode.LEADER_LOST
+                || (call.isRepeat()
+                        && call.isNumbered()
+                        && (code.retryIsSafe() || code.httpStatus() == 401 || code == ErrorCode.NO_PERMISSION));
+        if (!isLost || call.isResubscription() || !connection.loop().servesOwnClients()) {
+            return false;
+        }
+        ForwardedRequestHeader forwardingHeader = call.forwardingHeader();
+        call.fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
+        ForwardingLinkServer link = connection.commands().link();
+        if (link != null && forwardingHeader != null) {
+            if (link.survivesFailover()) {
+                link.send(ReplyHeader.LOST, forwardingHeader.number());
+            }
+            return link.survivesFailover();
+        }
+        connection.loop().count(MemberLinks.Event.LOST);
+        if (call.dialect() == ApiDialect.SHORT || connection.commands().acceptsLeaderLost()) {
+            return false;
+        }
+        closeWithLeaderLost();
+        return true;
+    }
+}

@@ -1,0 +1,70 @@
+package io.synap.server.transport.websocket;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BinaryNode;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.server.core.dispatch.RequestRoute;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/** Decides where a member executes the requests of a WebSocket. Stateless. */
+final class WebSocketRequestRouting {
+    private static final int NAMES_MAX = 16;
+    private static final int NAME_CHARS_MAX = 1024;
+
+    private WebSocketRequestRouting() {}
+
+    static RequestRoute route(WebSocketCommandCall call, CommandSpec command) {
+        WebSocketEndpoint loop = call.connection.loop();
+        WebSocketCommandPipeline commands = call.connection.commands();
+        ForwardingLinkServer link = commands.link();
+        if (link != null && (link.hasResigned() || loop.isFollower())) {
+            return RequestRoute.FORWARDED;
+        }
+        if (!loop.isFollower()) {
+            return commands.hasForwardedBefore(call.number(), ForwardedRequest::isForLeader)
+                    ? RequestRoute.FORWARDED
+                    : RequestRoute.UNROUTED;
+        }
+        if (command.has(CommandTrait.ON_MEMBER)) {
+            return RequestRoute.FENCED;
+        }
+        boolean isUnknown = !call.identity().isValid() && !command.has(RedisCommandFlag.NO_AUTH);
+        if (isUnknown || command.family() == CommandFamily.CONNECTION) {
+            return RequestRoute.LOCAL;
+        }
+        boolean readsHere =
+                loop.isMemberRead(command) && !commands.hasForwardedBefore(call.number(), each -> !each.call.waits());
+        return readsHere ? RequestRoute.FENCED : RequestRoute.FORWARDED;
+    }
+
+    /** The names in a request to which its connection is subscribed here. A namespace can let only subscribers publish. */
+    static List<String> followedNames(WebSocketCommandCall call) {
+        CommandSpec command = call.command();
+        if (command == null || call.hookSession() == null || command.permission() != Permission.WRITE) {
+            return List.of();
+        }
+        return StreamSupport.stream(call.payload().names().spliterator(), false)
+                .limit(NAMES_MAX)
+                .map(field -> bytes(call.payload().find(field)))
+                .filter(name -> name.length > 0 && call.follows(command.domain(), name))
+                .map(HexFormat.of()::formatHex)
+                .toList();
+    }
+
+    private static byte[] bytes(@Nullable JsonNode value) {
+        if (value instanceof BinaryNode binary) {
+            return binary.binaryValue();
+        }
+        return value != null && value.isTextual() && value.textValue().length() <= NAME_CHARS_MAX
+                ? value.textValue().getBytes(StandardCharsets.UTF_8)
+                : new byte[0];
+    }
+}
