@@ -64,9 +64,11 @@ public final class ChangeFeedDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
 
-    static final CommandSpec KV_WATCH = ALL.read("kv.watch", "Subscribes to the changes of a key.").with(CommandTrait.ON_MEMBER);
-    static final CommandSpec KV_UNWATCH =
-            ALL.read("kv.unwatch", "Ends a subscription to a key.").flagged(RedisCommandFlag.LOADING).with(CommandTrait.ON_MEMBER);
+    static final CommandSpec KV_WATCH =
+            ALL.read("kv.watch", "Subscribes to the changes of a key.").with(CommandTrait.ON_MEMBER);
+    static final CommandSpec KV_UNWATCH = ALL.read("kv.unwatch", "Ends a subscription to a key.")
+            .flagged(RedisCommandFlag.LOADING)
+            .with(CommandTrait.ON_MEMBER);
     static final CommandSpec CHANGES_READ = changes("read", "Reads the change feed, with optional long polling.")
             .takes(optional(
                     FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
@@ -78,9 +80,11 @@ public final class ChangeFeedDescriptors {
                             + " change; 410 if the changes after the cursor were removed.")
                     .query(optional(
                             FEED_CURSOR, FAMILY, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS)));
-    static final CommandSpec CHANGES_SUBSCRIBE = changes("subscribe", "Subscribes to the change feed.").with(CommandTrait.ON_MEMBER);
-    static final CommandSpec CHANGES_UNSUBSCRIBE =
-            changes("unsubscribe", "Ends a subscription to changes.").flagged(RedisCommandFlag.LOADING).with(CommandTrait.ON_MEMBER);
+    static final CommandSpec CHANGES_SUBSCRIBE =
+            changes("subscribe", "Subscribes to the change feed.").with(CommandTrait.ON_MEMBER);
+    static final CommandSpec CHANGES_UNSUBSCRIBE = changes("unsubscribe", "Ends a subscription to changes.")
+            .flagged(RedisCommandFlag.LOADING)
+            .with(CommandTrait.ON_MEMBER);
 
     private ChangeFeedDescriptors() {}
 

@@ -197,7 +197,7 @@ final class ConnectionFailover {
         boolean isLost = isInterrupted
                 || code == ErrorCode.LEADER_LOST
                 || (call.isRepeat()
-                        && call.isNumbered()
+                        && (call.isNumbered() || call.waits())
                         && (code.retryIsSafe() || code.httpStatus() == 401 || code == ErrorCode.NO_PERMISSION));
         if (!isLost || call.isResubscription() || !connection.loop().servesOwnClients()) {
             return false;

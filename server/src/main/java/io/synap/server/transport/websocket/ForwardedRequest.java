@@ -5,6 +5,7 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RetrySafety;
+import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.nio.charset.StandardCharsets;
@@ -83,7 +84,8 @@ final class ForwardedRequest {
             long named = each.namedShards();
             boolean numbered = each.call.isNumbered();
             boolean overtaken = (named & (numbered ? writtenWithoutNumber : written)) != 0 && !each.call.waits();
-            boolean safe = each.isAboutSubscription() || ((numbered || each.isRead()) && !overtaken);
+            boolean safe =
+                    each.isAboutSubscription() || each.isLeasedReceive() || ((numbered || each.isRead()) && !overtaken);
             if (!safe || each.call.repeats() >= REPEATS_MAX) {
                 lost.add(each);
             }
@@ -97,6 +99,17 @@ final class ForwardedRequest {
 
     private boolean isAboutSubscription() {
         return follows != null || call.subscriptionName() != null;
+    }
+
+    /** Like a consumer that subscribes again: the deliveries that were lost return when their leases end. */
+    private boolean isLeasedReceive() {
+        CommandSpec command = call.command();
+        JsonNode noAck = call.payload().find(DeliveryFields.NO_ACK);
+        return command != null
+                && command.waits()
+                && (noAck == null || !noAck.asBoolean(true))
+                && command.takes().fields().stream()
+                        .anyMatch(each -> each.name().equals(DeliveryFields.NO_ACK.name()));
     }
 
     private boolean isRead() {

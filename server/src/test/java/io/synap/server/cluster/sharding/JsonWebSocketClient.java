@@ -38,6 +38,11 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
     /** @param payload JSON with ' for " */
     public void send(String command, String payload) {
         String message = "{'command':'" + command + "','request_id':'" + command + "','payload':" + payload + "}";
+        sendMessage(message);
+    }
+
+    /** @param message JSON with ' for " */
+    public void sendMessage(String message) {
         socket.sendText(message.replace('\'', '"'), true).join();
     }
 
