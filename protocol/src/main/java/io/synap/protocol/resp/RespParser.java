@@ -37,6 +37,7 @@ public final class RespParser {
 
     private int argumentsLeft;
     private int bulkLength;
+    private boolean inline;
 
     public RespParser(RespLimits limits) {
         this.limits = limits;
@@ -63,6 +64,7 @@ public final class RespParser {
             arguments.begin();
             position = 0;
             state = RawMemory.getByte(start) == '*' ? State.COUNT : State.INLINE;
+            inline = state == State.INLINE;
         }
         if (state == State.INLINE) {
             return inline(start, end);
@@ -88,6 +90,11 @@ public final class RespParser {
         }
         state = State.BEGIN;
         return start + position;
+    }
+
+    /** Whether the request is a line of text. That is unescaped in place, so its bytes cannot be parsed again. */
+    public boolean isInline() {
+        return inline;
     }
 
     /** Keeps the complete request, so that the next call of {@link #parse} returns it again. */

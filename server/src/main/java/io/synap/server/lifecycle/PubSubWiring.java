@@ -4,24 +4,29 @@ import io.synap.server.config.PubSubConfig;
 import io.synap.server.config.SlowConsumer;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.metrics.MetricSourceRegistry;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.data.pubsub.PubSubLimits;
+import io.synap.server.data.pubsub.PubSubRelay;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
-import java.time.Clock;
 
 /** Creates pub/sub with its limits. No state. */
 final class PubSubWiring {
     private PubSubWiring() {}
 
     /** Creates pub/sub for a server, with its metrics. */
-    static PubSubService start(SynapConfig config, Clock clock, MetricSourceRegistry telemetry) {
+    static PubSubService start(SynapConfig config, DataNode node, MetricSourceRegistry telemetry) {
         PubSubLimits limits = new PubSubLimits(
                 config.pubsub().subscriptionsMax(),
                 Math.toIntExact(config.pubsub().channelBytesMax()),
                 Math.toIntExact(config.pubsub()
                         .messageBytesMax(config.limits(), Runtime.getRuntime().maxMemory())));
-        PubSubService hub = new PubSubService(limits, clock, config.metrics().namesMax());
+        PubSubService hub =
+                new PubSubService(limits, node.clock(), config.metrics().namesMax());
         telemetry.add(hub.metrics());
+        if (node.leadership() != null) {
+            PubSubRelay.connect(hub, node);
+        }
         return hub;
     }
 

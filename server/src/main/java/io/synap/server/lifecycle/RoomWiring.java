@@ -13,6 +13,7 @@ import io.synap.server.core.topology.MemberLink;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import io.synap.server.data.completion.CompletionRoomSettings;
 import io.synap.server.data.presence.PresenceLimits;
+import io.synap.server.data.presence.PresenceRelay;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.StreamGauges;
@@ -42,6 +43,9 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
                 new PresenceLimits(presence.graceMillis(), presence.membersMax(), presence.roomsMax()),
                 storage.node().clock(),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        if (storage.node().leadership() != null) {
+            PresenceRelay.connect(present, storage.node());
+        }
         Settings ofRequesters = settings.ofRooms();
         RoomSubscriptionContext live = new RoomSubscriptionContext(
                 audience,

@@ -127,7 +127,7 @@ public final class SynapServer {
         this.telemetry =
                 new MetricSourceRegistry(config.metrics(), config.persistence().dir());
         this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
-        this.pubSub = PubSubWiring.start(config, storage.node().clock(), telemetry);
+        this.pubSub = PubSubWiring.start(config, storage.node(), telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
         this.logs = new ExtensionWiring(
                 config,

@@ -200,6 +200,11 @@ public final class DataNode {
         servingListeners.add(new ServingListener(shard, action));
     }
 
+    /** Adds an action that runs after each change of the role, before the next one. It must not wait. */
+    public void onRoleChange(Runnable action) {
+        onServingChange(-1, action);
+    }
+
     /**
      * Applies the operations of a primary's record as one, and appends it to the log.
      *

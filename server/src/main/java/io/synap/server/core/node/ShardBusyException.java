@@ -2,11 +2,13 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class ShardBusyException extends SynapException {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
-    private final transient LongScriptLocks holds;
+    private final transient Consumer<Runnable> onFree;
 
     private final long leftNanos;
 
@@ -22,9 +24,15 @@ public final class ShardBusyException extends SynapException {
         super(
                 ErrorCode.OVERLOADED,
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
-        this.holds = holds;
-
+        this.onFree = holds::whenFree;
         this.leftNanos = leftNanos;
+    }
+
+    /** Lets a command wait in the same way for something else, which always completes soon. */
+    public ShardBusyException(CompletionStage<?> awaited, String reason) {
+        super(ErrorCode.OVERLOADED, reason);
+        this.onFree = awaited::thenRun;
+        this.leftNanos = TimeUnit.SECONDS.toNanos(1);
     }
 
     /** Whether the script has run for so long that the client gets this error instead of waiting. */
@@ -53,7 +61,7 @@ public final class ShardBusyException extends SynapException {
 
     /** Runs an action on an event loop when the shard is free, however long that takes. */
     public void whenFree(Executor loop, Runnable action) {
-        holds.whenFree(() -> {
+        onFree.accept(() -> {
             try {
                 loop.execute(action);
             } catch (RejectedExecutionException stopped) {

@@ -14,6 +14,7 @@ import static io.synap.protocol.command.RedisCommandFlag.LOADING;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
@@ -43,12 +44,14 @@ public final class PresenceDescriptors {
                     field("metadata", PRESENCE_PAGE, "The position of this page."))
             .at(get("/api/v1/presence/{room}"));
     static final CommandSpec PRESENCE_JOIN = ofRoom("join", "Joins a room until the subscription ends.")
+            .with(CommandTrait.ON_MEMBER)
             .takes(optional(MEMBER, INFO, WATCH, CommonCommandFields.SUBSCRIPTION, CommonCommandFields.CREDIT))
             .answers(
                     CommonCommandFields.SUBSCRIPTION,
                     ROOM,
                     optional(MEMBER, integer("members", "The number of members.")));
     static final CommandSpec PRESENCE_LEAVE = ofRoom("leave", "Leaves a room.")
+            .with(CommandTrait.ON_MEMBER)
             .takes(CommonCommandFields.SUBSCRIPTION)
             .answers(CommonCommandFields.SUCCESS);
 

@@ -2,16 +2,22 @@ package io.synap.server.data.presence;
 
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionSink;
+import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /** Sends a room's changes to one subscriber. Confined to its event loop. */
 public final class PresenceEventSender {
+    private static final int EARLY_EVENTS_MAX = 256;
+
     private final PresenceFanOutRegistry feeds;
     private final SubscriptionSink sink;
     private @Nullable PresenceFanOut feed;
     private boolean started;
     private boolean sent;
     private boolean missed;
+
+    /** The events that arrive while the subscription is registered with the leader, such as its own join. */
+    private final ArrayList<SubscriptionEvent> early = new ArrayList<>();
 
     PresenceEventSender(PresenceFanOutRegistry feeds, PresenceFanOut feed, SubscriptionSink sink) {
         this.feeds = feeds;
@@ -22,6 +28,9 @@ public final class PresenceEventSender {
     /** Starts to send events, or continues when the sink has capacity again. */
     public void resume() {
         started = true;
+        early.forEach(this::send);
+        early.clear();
+        early.trimToSize();
         endTurn(false);
     }
 
@@ -29,6 +38,8 @@ public final class PresenceEventSender {
         if (started && sink.capacity() > 0) {
             sink.send(event);
             sent = true;
+        } else if (!started && early.size() < EARLY_EVENTS_MAX) {
+            early.add(event);
         } else {
             missed = true;
         }

@@ -9,9 +9,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,9 @@ public final class PresenceService {
     /** Maximum number of members that one {@link #sweep} removes. */
     static final int SWEEP_MAX = 2_000;
 
+    /** The time that other nodes have to register after a failover, if the grace time is shorter. */
+    private static final long FAILOVER_GRACE_MILLIS_MIN = 1_000;
+
     /** A member of a room; guarded by the room's entry in the map. */
     private static final class MemberState {
         private final String member;
@@ -35,6 +40,9 @@ public final class PresenceService {
         private long leavesAt;
         /** Whether {@link #leaving} contains the member. */
         private boolean queued;
+
+        /** Whether the present leader has reported the member, and will report its leave. */
+        private boolean mirrored;
 
         private MemberState(String member, long since) {
             this.member = member;
@@ -69,6 +77,11 @@ public final class PresenceService {
      */
     private final ArrayDeque<Leaving> leaving = new ArrayDeque<>();
 
+    /** Null outside a cluster. */
+    private volatile @Nullable PresenceRelay relay;
+
+    private volatile long noLeavesBefore = Long.MIN_VALUE;
+
     /**
      * @param clock for the time when a member joined
      * @param graceClock monotonic time in milliseconds
@@ -83,6 +96,18 @@ public final class PresenceService {
     public interface Hold {
         /** Ends it; a second call does nothing. Thread-safe. */
         void close();
+
+        /** @throws SynapException LIMIT_REACHED if the leader has refused it; known after {@link PresenceService#registered} */
+        default void confirm() {}
+    }
+
+    static Hold once(Runnable end) {
+        AtomicBoolean open = new AtomicBoolean(true);
+        return () -> {
+            if (open.getAndSet(false)) {
+                end.run();
+            }
+        };
     }
 
     /**
@@ -93,35 +118,45 @@ public final class PresenceService {
      */
     public Hold join(Bytes room, String member, Bytes info) {
         check(member, info);
-        RoomState joined = rooms.compute(room, (name, found) -> {
-            RoomState roomState = found == null ? newRoom() : found;
-            MemberState state = roomState.members.get(member);
-            if (state == null) {
-                if (roomState.members.size() >= limits.membersMax()) {
-                    throw limit("members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
-                }
-                state = new MemberState(member, clock.millis());
-                roomState.members.put(member, state);
-                var _ = total.incrementAndGet();
-                state.info = info;
-                state.connections = 1;
+        PresentMember joining = new PresentMember(member, info, 1, clock.millis());
+        PresenceRelay present = relay;
+        return present == null ? apply(room, joining, false) : present.join(room, joining);
+    }
+
+    /** @param again whether a former leader has accepted it; then no limit applies, and a known info stays */
+    Hold apply(Bytes room, PresentMember member, boolean again) {
+        if (!again) {
+            checkRoom(room);
+        }
+        update(room, roomState -> {
+            MemberState known = roomState.members.get(member.id());
+            if (known == null && !again && roomState.members.size() >= limits.membersMax()) {
+                throw limit("members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
+            }
+            MemberState state = known == null ? add(roomState, member) : known;
+            state.connections++;
+            if (known == null || (!again && !state.info.equals(member.info()))) {
+                state.info = member.info();
                 notifyWatchers(roomState, state, true);
-            } else {
-                boolean changed = !state.info.equals(info);
-                state.info = info;
-                state.connections++;
-                if (changed) {
-                    notifyWatchers(roomState, state, true);
-                }
             }
-            return roomState;
         });
-        AtomicBoolean open = new AtomicBoolean(joined != null);
-        return () -> {
-            if (open.getAndSet(false)) {
-                leave(room, member);
-            }
-        };
+        return once(() -> leave(room, member.id()));
+    }
+
+    private MemberState add(RoomState roomState, PresentMember member) {
+        MemberState state = new MemberState(member.id(), member.sinceMillis());
+        roomState.members.put(member.id(), state);
+        var _ = total.incrementAndGet();
+        return state;
+    }
+
+    /** Changes a room under its lock. */
+    private void update(Bytes room, Consumer<RoomState> change) {
+        rooms.compute(room, (_, found) -> {
+            RoomState roomState = found == null ? new RoomState() : found;
+            change.accept(roomState);
+            return roomState.isEmpty() ? null : roomState;
+        });
     }
 
     private static void check(String member, Bytes info) {
@@ -137,12 +172,11 @@ public final class PresenceService {
         }
     }
 
-    private RoomState newRoom() {
+    void checkRoom(Bytes room) {
         long count = rooms.mappingCount();
-        if (count >= limits.roomsMax()) {
+        if (count >= limits.roomsMax() && !rooms.containsKey(room)) {
             throw limit("rooms with members", count, LimitHitCounter.PRESENCE_ROOMS);
         }
-        return new RoomState();
     }
 
     private static SynapException limit(String what, long count, LimitHitCounter limit) {
@@ -177,6 +211,10 @@ public final class PresenceService {
      */
     public int sweep() {
         long now = graceClock.getAsLong();
+        PresenceRelay present = relay;
+        if ((present != null && present.isStale()) || now < noLeavesBefore) {
+            return 0;
+        }
         int left = 0;
         for (int looked = 0; looked < SWEEP_MAX; looked++) {
             Leaving due = nextDue(now);
@@ -201,7 +239,7 @@ public final class PresenceService {
         rooms.computeIfPresent(due.room, (name, roomState) -> {
             MemberState state = due.state;
             state.queued = false;
-            if (state.connections > 0) {
+            if (state.connections > 0 || state.mirrored || !state.equals(roomState.members.get(state.member))) {
                 return roomState;
             }
             if (state.leavesAt > now) {
@@ -229,15 +267,82 @@ public final class PresenceService {
      * @throws SynapException LIMIT_REACHED
      */
     public Hold watch(Bytes room, PresenceChangeListener watcher) {
-        rooms.compute(room, (name, found) -> {
-            RoomState roomState = found == null ? newRoom() : found;
+        checkRoom(room);
+        update(room, roomState -> roomState.watchers.add(watcher));
+        PresenceRelay present = relay;
+        return present == null ? watchHold(room, watcher) : present.watch(room, watchHold(room, watcher));
+    }
+
+    private Hold watchHold(Bytes room, PresenceChangeListener watcher) {
+        return () -> update(room, roomState -> roomState.watchers.remove(watcher));
+    }
+
+    /** Reports the members of a room and then its changes to another node, which has checked the limit. */
+    Hold watchRemote(Bytes room, Consumer<PresentMember> present, PresenceChangeListener watcher) {
+        update(room, roomState -> {
+            roomState.members.values().forEach(each -> present.accept(each.toPresentMember()));
             roomState.watchers.add(watcher);
-            return roomState;
         });
-        return () -> rooms.computeIfPresent(room, (name, roomState) -> {
-            roomState.watchers.remove(watcher);
-            return roomState.isEmpty() ? null : roomState;
+        return watchHold(room, watcher);
+    }
+
+    void relay(PresenceRelay ofCluster) {
+        relay = ofCluster;
+    }
+
+    /** See {@link PresenceRelay#registered}. */
+    @Nullable
+    CompletionStage<Void> registered() {
+        PresenceRelay present = relay;
+        return present == null ? null : present.registered();
+    }
+
+    /** Copies a member of the leader. Watchers are told only if {@code announce} is set, and something has changed. */
+    void mirror(Bytes room, PresentMember member, boolean announce) {
+        update(room, roomState -> {
+            MemberState known = roomState.members.get(member.id());
+            MemberState state = known == null ? add(roomState, member) : known;
+            boolean changed = known == null || !state.info.equals(member.info());
+            state.info = member.info();
+            state.mirrored = true;
+            if (changed && announce) {
+                notifyWatchers(roomState, state, true);
+            }
         });
+    }
+
+    void removeMirrored(Bytes room, String member) {
+        update(room, roomState -> {
+            MemberState state = roomState.members.remove(member);
+            if (state != null) {
+                var _ = total.decrementAndGet();
+                notifyWatchers(roomState, state, false);
+            }
+        });
+    }
+
+    void dropMirror(Bytes room) {
+        update(room, roomState -> {
+            var _ = total.addAndGet(-roomState.members.size());
+            roomState.members.clear();
+        });
+    }
+
+    /** Nobody leaves during the grace time from now on. Then the mirrored members leave that were not confirmed. */
+    void restartGrace() {
+        long now = graceClock.getAsLong();
+        if (total.get() > 0) {
+            noLeavesBefore = now + Math.max(FAILOVER_GRACE_MILLIS_MIN, limits.graceMillis());
+        }
+        for (Bytes room : rooms.keySet()) {
+            update(
+                    room,
+                    roomState -> roomState.members.values().forEach(state -> {
+                        state.mirrored = false;
+                        state.leavesAt = now + limits.graceMillis();
+                        await(room, state);
+                    }));
+        }
     }
 
     /**

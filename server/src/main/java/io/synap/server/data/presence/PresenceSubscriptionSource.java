@@ -13,6 +13,8 @@ import io.synap.server.core.topology.ShardMoveNotifier;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The command {@code presence.join {room, member, info?, watch?}}: a member joins a room, with or without events, until its
@@ -73,6 +75,11 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
             out.name("room").text(BinaryNameEscaper.of(name));
             out.name("member").text(member);
             out.name("members").number(feeds.presence().count(name));
+        }
+
+        @Override
+        public @Nullable CompletionStage<Void> ready() {
+            return presence.registered();
         }
 
         @Override

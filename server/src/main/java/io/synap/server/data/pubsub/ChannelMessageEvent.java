@@ -30,7 +30,7 @@ final class ChannelMessageEvent extends SubscriptionEvent {
 
     @Override
     protected void members(ResultEncoder out) {
-        out.name("message_id").text(Long.toString(message.id()));
+        out.name("message_id").text(Long.toString(message.originId()));
         channel(out, "topic", message.channel(), scratch);
         payload(out);
         out.name("metadata").beginObject();

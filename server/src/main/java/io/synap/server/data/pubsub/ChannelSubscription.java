@@ -14,6 +14,8 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's subscription to channels and patterns. Confined to its event loop, except {@link #isFull}.
@@ -46,6 +48,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private long dropped;
 
     private long gapBefore;
+
+    /** The number of the message before which the last unreported interruption was; negative for none. */
+    private long interruptedBefore = -1;
+
     private long lastId;
     private boolean resumed;
     private boolean closed;
@@ -208,11 +214,31 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         }
     }
 
+    @Override
+    public void interrupted(boolean byFailover) {
+        if (resumed && !closed) {
+            interruptedBefore = gone + waiting.size();
+            if (waiting.isEmpty()) {
+                sendGap();
+                flush();
+            }
+        }
+    }
+
+    @Override
+    public @Nullable CompletionStage<Void> ready() {
+        return source.hub().registeredWithLeader();
+    }
+
     /** Sends the number of dropped messages if they precede the next message. */
     private void sendGap() {
         if (dropped > 0 && gapBefore <= gone) {
-            sink.send(new DroppedMessagesEvent(dropped));
+            sink.send(new DroppedMessagesEvent(dropped, false));
             dropped = 0;
+        }
+        if (interruptedBefore >= 0 && interruptedBefore <= gone) {
+            interruptedBefore = -1;
+            sink.send(new DroppedMessagesEvent(0, true));
         }
     }
 

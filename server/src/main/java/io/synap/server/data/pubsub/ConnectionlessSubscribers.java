@@ -22,7 +22,7 @@ public final class ConnectionlessSubscribers {
     private static final int SUBSCRIBERS_MAX = 1024;
 
     /** Drops all messages. */
-    private record NoOpSubscriber(EventExecutor loop) implements PubSubSubscriber {
+    record NoOpSubscriber(EventExecutor loop) implements PubSubSubscriber {
         @Override
         public void receive(PubSubMessage message, PubSubSubscription through) {
             // There is no connection.

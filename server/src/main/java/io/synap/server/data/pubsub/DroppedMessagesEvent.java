@@ -7,9 +7,13 @@ import io.synap.server.core.value.ResultEncoder;
 final class DroppedMessagesEvent extends SubscriptionEvent {
     private final long dropped;
 
-    DroppedMessagesEvent(long dropped) {
+    /** Whether further messages may be lost, which nobody has counted. */
+    private final boolean unknown;
+
+    DroppedMessagesEvent(long dropped, boolean unknown) {
         super("gap", null);
         this.dropped = dropped;
+        this.unknown = unknown;
     }
 
     @Override
@@ -20,5 +24,8 @@ final class DroppedMessagesEvent extends SubscriptionEvent {
     @Override
     protected void members(ResultEncoder out) {
         out.name("dropped").number(dropped);
+        if (unknown) {
+            out.name("unknown").flag(true);
+        }
     }
 }

@@ -58,7 +58,7 @@ final class LoopPatternSubscriptions {
             PubSubSubscription each = all[i];
             if (each != null && each.accepts(message)) {
                 each.member().receive(message, each);
-                taken++;
+                taken += each.isRemote() ? 0 : 1;
             }
         }
         return taken;

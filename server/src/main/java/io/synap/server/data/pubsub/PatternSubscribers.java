@@ -115,6 +115,13 @@ final class PatternSubscribers {
         count++;
     }
 
+    /** Counts more or fewer subscribers of a subscription outside queue groups. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the index's lock.
+    void resize(int more) {
+        single += more;
+        count += more;
+    }
+
     /**
      * Removes a subscription; true if it was the last one. An event loop removes its subscriptions outside queue groups
      * itself.

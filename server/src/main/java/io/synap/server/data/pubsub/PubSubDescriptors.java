@@ -90,6 +90,7 @@ public final class PubSubDescriptors {
                     .reads(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
             .at(CommandRoute.post("/pubsub/{topic}/publish").compatible());
     static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
+            .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
             .at(CommandRoute.post("/pubsub/subscribe")
@@ -98,6 +99,7 @@ public final class PubSubDescriptors {
                     .reads(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.other(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
+            .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
             .answers(BARE_RESULT)
             .at(CommandRoute.post("/pubsub/unsubscribe")

@@ -75,6 +75,11 @@ public final class PubSubDispatcher {
     private final Set<Object> gaps = ConcurrentHashMap.newKeySet();
     private volatile boolean gapForAll;
 
+    /** @param lastId the ID of the last message before it */
+    private record Interruption(long lastId, boolean byFailover) {}
+
+    private final ConcurrentLinkedQueue<Interruption> interruptions = new ConcurrentLinkedQueue<>();
+
     PubSubDispatcher(
             PubSubService hub,
             EventExecutor executor,
@@ -222,6 +227,10 @@ public final class PubSubDispatcher {
         if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             return 0;
         }
+        if (message.isOfServer() && hub.isFollowing()) {
+            // Each member makes this notification, and a queue group gets only that of the leader.
+            return send(new RoutedPubSubMessage(message, route, List.of()));
+        }
         return send(RoutedPubSubMessage.of(message, route));
     }
 
@@ -279,6 +288,7 @@ public final class PubSubDispatcher {
     }
 
     private void deliver(RoutedPubSubMessage delivery) {
+        reportInterruptions(delivery.message().id());
         for (PatternSubscribers subscribers : delivery.route().patterns()) {
             LoopPatternSubscriptions here = subscribers.of(this);
             if (here != null && !here.isEmpty()) {
@@ -303,7 +313,7 @@ public final class PubSubDispatcher {
         if (!chosen.isClosed()) {
             chosen.member().receive(message, chosen);
         }
-        delivered(message, 1);
+        delivered(message, chosen.isRemote() ? 0 : 1);
     }
 
     private void delivered(PubSubMessage message, int taken) {
@@ -313,7 +323,7 @@ public final class PubSubDispatcher {
             removals.clear();
         }
         count(deliveries, taken);
-        gatheredBytes += (long) taken * message.size();
+        gatheredBytes += (long) Math.max(1, taken) * message.size();
     }
 
     /** A subscriber has received a message and must be flushed. */
@@ -400,6 +410,7 @@ public final class PubSubDispatcher {
         while (gatheredBytes <= GATHERED_BYTES_MAX) {
             RoutedPubSubMessage next = take();
             if (next == null) {
+                reportInterruptions(backlog.isEmpty() ? Long.MAX_VALUE : 0);
                 return;
             }
             deliver(next);
@@ -407,6 +418,20 @@ public final class PubSubDispatcher {
         flushMembers();
         if (!backlog.isEmpty() && woken.compareAndSet(false, true)) {
             EventLoopTimeSlices.next(executor, receive);
+        }
+    }
+
+    /** Reports an interruption to all subscribers, between the messages up to this ID and later ones. Thread-safe. */
+    void interrupted(long lastId, boolean byFailover) {
+        interruptions.add(new Interruption(lastId, byFailover));
+        executor.execute(receive);
+    }
+
+    private void reportInterruptions(long nextId) {
+        while (!interruptions.isEmpty() && interruptions.element().lastId < nextId) {
+            boolean byFailover = interruptions.remove().byFailover;
+            List.copyOf(members.values())
+                    .forEach(each -> each.reportGap(subscriber -> subscriber.interrupted(byFailover)));
         }
     }
 
@@ -432,6 +457,6 @@ public final class PubSubDispatcher {
                 default -> throw new IllegalStateException("cannot miss for " + target);
             }
         }
-        affected.forEach(PubSubSubscriberState::missed);
+        affected.forEach(each -> each.reportGap(PubSubSubscriber::missed));
     }
 }

@@ -58,6 +58,7 @@ final class PubSubHandlers {
 
     /** Publishes to the present subscribers; {@code subscribers_matched} can be 0. */
     void publish(CommandCall call) {
+        hub.ensureSubscribersKnown();
         call.name(0, channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
         JsonObjectReader fields = call.authorizer().publish(call, channel, _ -> false);
         byte[] name = named(call);

@@ -2,6 +2,10 @@ package io.synap.server.data.pubsub;
 
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +18,7 @@ public final class PubSubMessage {
     private final byte[] payload;
     private final Map<String, String> headers;
     private final long id;
+    private final long originId;
     private final long timeMillis;
     private final boolean string;
     private final @Nullable Subject subject;
@@ -43,7 +48,44 @@ public final class PubSubMessage {
         this.string = string;
         this.headers = headers;
         this.id = id;
+        this.originId = id;
         this.timeMillis = timeMillis;
+    }
+
+    private PubSubMessage(PubSubMessage copy, long originId, @Nullable Subject subject) {
+        this.subject = subject;
+        this.channel = copy.channel;
+        this.payload = copy.payload;
+        this.string = copy.string;
+        this.headers = copy.headers;
+        this.id = copy.id;
+        this.originId = originId;
+        this.timeMillis = copy.timeMillis;
+    }
+
+    /** Writes what a member needs in addition to a {@link ForwardedPubSubMessage}. */
+    void writeOrigin(DataOutputStream out) throws IOException {
+        out.writeLong(originId);
+        out.writeBoolean(subject != null);
+        if (subject != null) {
+            out.writeUTF(subject.domain.name());
+            ShardGroupRpcCodec.write(out, subject.name);
+        }
+    }
+
+    /** Reads what {@link #writeOrigin} has written. */
+    PubSubMessage withOrigin(DataInputStream in) throws IOException {
+        return new PubSubMessage(
+                this,
+                in.readLong(),
+                in.readBoolean()
+                        ? new Subject(PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.bytes(in))
+                        : null);
+    }
+
+    /** The ID that clients see: its {@link #id} on the leader. */
+    long originId() {
+        return originId;
     }
 
     /** Whether the server has published it about a key or a room. */

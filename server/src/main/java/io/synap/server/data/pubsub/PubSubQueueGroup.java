@@ -26,6 +26,10 @@ final class PubSubQueueGroup {
         return name;
     }
 
+    ChannelInterest interest() {
+        return new ChannelInterest(pattern, name);
+    }
+
     /** The same in all shard groups. */
     String key() {
         return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;

@@ -9,11 +9,14 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.metrics.BoundedLabelValues;
 import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.ShardBusyException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,6 +56,9 @@ public final class PubSubService {
 
     /** Null outside a cluster. */
     private volatile @Nullable PubSubShardGroupBridge bridge;
+
+    /** Null outside a cluster. */
+    private volatile @Nullable PubSubRelay relay;
 
     /** @param labelsMax how many channels get their own label value in the metrics */
     public PubSubService(PubSubLimits limits, Clock clock, int labelsMax) {
@@ -130,7 +136,7 @@ public final class PubSubService {
 
     /**
      * Adds a subscription; called on the subscriber's event loop. The subscription receives all messages that are published
-     * after the return.
+     * after the return; on a follower, after {@link #registeredWithLeader}.
      *
      * @param group the queue group, in which one member receives each message; null for none
      * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
@@ -141,10 +147,27 @@ public final class PubSubService {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
         RetainedHeapLimit.check();
+        PubSubSubscription made = add(who, pattern, group);
+        subscribed.increment();
+        register(made, 1);
+        return made;
+    }
+
+    /** Adds a subscription for another member, which has checked the limits. */
+    PubSubSubscription subscribeRemote(MemberSubscriber who, ChannelInterest interest) {
+        return add(who, interest.pattern(), interest.group().isEmpty() ? null : interest.group());
+    }
+
+    void resize(PubSubSubscription remote, int subscribers) {
+        subscriptionIndex.resize(remote, subscribers);
+    }
+
+    private PubSubSubscription add(PubSubSubscriber who, ChannelPattern pattern, @Nullable String group) {
         PubSubDispatcher loop = loop(who.loop());
         PubSubSubscriberState member = loop.member(who);
         PubSubSubscription made = subscriptionIndex.add(
                 pattern,
+                who instanceof MemberSubscriber,
                 subscribers -> new PubSubSubscription(
                         member, subscribers, group == null ? null : subscribers.group(group), ids.get()));
         if (made == null) {
@@ -154,7 +177,6 @@ public final class PubSubService {
                     ErrorCode.OVERLOADED, "there are as many subscriptions as pubsub.subscriptions_max allows"));
         }
         member.subscribed();
-        subscribed.increment();
         return made;
     }
 
@@ -169,7 +191,59 @@ public final class PubSubService {
         subscription.close();
         subscriptionIndex.remove(subscription);
         subscription.member().loop().remove(subscription);
-        unsubscribed.increment();
+        if (!subscription.isRemote()) {
+            unsubscribed.increment();
+            register(subscription, -1);
+        }
+    }
+
+    // Other members
+
+    void relay(PubSubRelay ofCluster) {
+        relay = ofCluster;
+    }
+
+    private void register(PubSubSubscription subscription, int change) {
+        PubSubRelay present = relay;
+        // After a failover, the client of a connectionless subscriber could not reach this node to end it.
+        if (present != null && !(subscription.subscriber() instanceof ConnectionlessSubscribers.NoOpSubscriber)) {
+            present.add(ChannelInterest.of(subscription), change);
+        }
+    }
+
+    /** See {@link PubSubRelay#registered}. */
+    @Nullable
+    CompletionStage<Void> registeredWithLeader() {
+        PubSubRelay present = relay;
+        return present == null ? null : present.registered();
+    }
+
+    /** Whether another node chooses the receivers in queue groups. */
+    boolean isFollowing() {
+        PubSubRelay present = relay;
+        return present != null && present.isFollowing();
+    }
+
+    /** See {@link PubSubRelay#publishBarrier}. */
+    @Nullable
+    CompletableFuture<Void> publishBarrier() {
+        PubSubRelay present = relay;
+        return present == null ? null : present.publishBarrier();
+    }
+
+    /** @throws ShardBusyException while a new leader waits for the subscribers of the other members */
+    void ensureSubscribersKnown() {
+        CompletableFuture<Void> barrier = publishBarrier();
+        if (barrier != null) {
+            throw new ShardBusyException(
+                    barrier, "the leader waits for the subscribers of the other members; retry later");
+        }
+    }
+
+    /** See {@link PubSubSubscriber#interrupted}. */
+    void interrupted(boolean byFailover) {
+        long lastId = ids.get();
+        loops.forEach(each -> each.interrupted(lastId, byFailover));
     }
 
     // Messages

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -75,6 +76,10 @@ public final class PubSubShardGroupBridge {
     }
 
     private synchronized Body receive(DataInputStream in) throws IOException {
+        CompletableFuture<Void> barrier = hub.publishBarrier();
+        if (barrier != null) {
+            barrier.join();
+        }
         long sender = in.readLong();
         long number = in.readLong();
         if (number <= delivered.getOrDefault(sender, 0L)) {

@@ -23,6 +23,9 @@ public interface PubSubSubscriber {
     /** Reports that messages before the next one were dropped. */
     default void missed() {}
 
+    /** Reports that this member had no link to a leader, so that messages before the next one may be lost. */
+    default void interrupted(boolean byFailover) {}
+
     /** Its permissions. Thread-safe. */
     EffectivePermissions rights();
 

@@ -1,6 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,9 +52,9 @@ final class PubSubSubscriberState {
         }
     }
 
-    void missed() {
+    void reportGap(Consumer<PubSubSubscriber> report) {
         try {
-            subscriber.missed();
+            report.accept(subscriber);
         } catch (RuntimeException fault) {
             LOG.error("a subscriber failed to handle a gap", fault);
         }

@@ -14,6 +14,9 @@ public final class PubSubSubscription {
     /** The index in {@link LoopPatternSubscriptions} or in its {@link PubSubQueueGroup}, which owns it. */
     private int listIndex = -1;
 
+    /** The number of subscribers that it stands for. Guarded by the lock of {@link SubscriptionIndex}. */
+    int size = 1;
+
     PubSubSubscription(
             PubSubSubscriberState member,
             PatternSubscribers subscribers,
@@ -49,6 +52,11 @@ public final class PubSubSubscription {
     @Nullable
     PubSubQueueGroup queueGroup() {
         return group;
+    }
+
+    /** Whether it stands for subscribers on another member. */
+    boolean isRemote() {
+        return subscriber() instanceof MemberSubscriber;
     }
 
     boolean isClosed() {

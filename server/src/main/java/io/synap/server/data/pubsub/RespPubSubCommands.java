@@ -14,6 +14,7 @@ import io.synap.server.transport.resp.SubcommandDispatcher;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
@@ -46,6 +47,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     @Override
     public void trim() {
         encoder.clear();
+    }
+
+    @Override
+    public void ensureSubscribersKnown() {
+        hub.ensureSubscribersKnown();
     }
 
     /** Adds the numbers of channels and patterns to the stats section of INFO. */
@@ -106,19 +112,31 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         return reading.apply(RawMemory.toArray(call.address(index), call.length(index)));
     }
 
-    private static void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
+    private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
         RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
             call.allowed().requirePattern(call.arguments().bytes(i));
         }
-        for (int i = 1; i < call.count(); i++) {
-            ChannelPattern pattern = argument(call, i, reading);
-            own.add(pattern);
-            confirm(call, own, pattern);
+        try {
+            for (int i = 1; i < call.count(); i++) {
+                ChannelPattern pattern = argument(call, i, reading);
+                own.add(pattern);
+                confirm(call, own, pattern);
+            }
+        } finally {
+            awaitLeader(call);
         }
     }
 
-    private static void unsubscribe(
+    /** On a follower, the client gets its confirmations when the leader counts it as they say. */
+    private void awaitLeader(RespCommandContext call) {
+        CompletionStage<Void> registered = hub.registeredWithLeader();
+        if (registered != null) {
+            call.connection().route().confirmAfter(registered);
+        }
+    }
+
+    private void unsubscribe(
             RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> reading) {
         RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
@@ -127,6 +145,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             confirm(call, own, pattern);
         }
         if (call.count() > 1) {
+            awaitLeader(call);
             return;
         }
         List<ChannelPattern> all = own.all(kind);
@@ -134,6 +153,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             own.remove(each);
             confirm(call, own, each);
         }
+        awaitLeader(call);
         if (all.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(call.name());

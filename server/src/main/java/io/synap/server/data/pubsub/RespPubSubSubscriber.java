@@ -102,6 +102,14 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
         append(encoder.address(), length);
     }
 
+    /** The protocol has no message for a gap. Clients expect one at a failover; otherwise only the end of the connection tells them. */
+    @Override
+    public void interrupted(boolean byFailover) {
+        if (!byFailover) {
+            connection.closeWhenSent();
+        }
+    }
+
     @Override
     protected void countSlowConsumer() {
         hub.slowConsumer();

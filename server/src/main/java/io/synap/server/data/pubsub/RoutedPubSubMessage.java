@@ -32,6 +32,13 @@ record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers route
         return new RoutedPubSubMessage(message, route, chosen);
     }
 
+    /** The same message, without the receivers outside queue groups. */
+    RoutedPubSubMessage onlyQueueGroups() {
+        CachedChannelSubscribers nobody = new CachedChannelSubscribers(
+                route.channel(), route.isSharded(), route.hash(), new PatternSubscribers[0], 0, 0);
+        return new RoutedPubSubMessage(message, nobody, chosen);
+    }
+
     /** The number of receivers; a queue group counts as one. */
     int receivers() {
         int receivers = chosen.size();

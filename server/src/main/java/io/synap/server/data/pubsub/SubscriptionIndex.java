@@ -42,12 +42,12 @@ final class SubscriptionIndex {
         this.subscriptionsMax = subscriptionsMax;
     }
 
-    /** Adds a subscription; null if the limit is reached. */
+    /** Adds a subscription; null if the limit is reached. A remote one counts in the limit of its own member. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     @Nullable
-    PubSubSubscription add(ChannelPattern pattern, Making making) {
+    PubSubSubscription add(ChannelPattern pattern, boolean remote, Making making) {
         synchronized (lock) {
-            if (weight + weight(pattern) > subscriptionsMax) {
+            if (!remote && weight + weight(pattern) > subscriptionsMax) {
                 return null;
             }
             PatternSubscribers known = get(pattern);
@@ -55,7 +55,7 @@ final class SubscriptionIndex {
             PubSubSubscription made = making.of(subscribers);
             subscribers.add(made);
             subscriptions++;
-            weight += weight(pattern);
+            weight += remote ? 0 : weight(pattern);
             if (known == null) {
                 put(subscribers);
                 changed(pattern, 1);
@@ -72,13 +72,24 @@ final class SubscriptionIndex {
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     void remove(PubSubSubscription subscription) {
         synchronized (lock) {
+            resize(subscription, 1);
             subscriptions--;
-            weight -= weight(subscription.pattern());
+            weight -= subscription.isRemote() ? 0 : weight(subscription.pattern());
             if (subscription.subscribers().remove(subscription)) {
                 ChannelPattern pattern = subscription.pattern();
                 forget(pattern);
                 changed(pattern, -1);
             }
+        }
+    }
+
+    /** Sets the number of subscribers for which a subscription stands. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
+    void resize(PubSubSubscription subscription, int size) {
+        synchronized (lock) {
+            subscriptions += size - subscription.size;
+            subscription.subscribers().resize(size - subscription.size);
+            subscription.size = size;
         }
     }
 

@@ -9,6 +9,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,16 +41,32 @@ public final class BlockingCommand {
     private @Nullable SuspendedCommand suspension;
     private boolean awaitsMemory;
 
+    /** See {@link SuspendedCommand#request}. */
+    private final byte @Nullable [] request;
+
     private BlockingCommand(
             RespCommandContext call, DataTypeStore.Kind kind, boolean sorted, List<byte[]> names, Attempt attempt) {
         this.connection = call.connection();
         this.access = call.access();
         this.eventLoop = call.loop().eventLoop();
+        boolean needsLeader =
+                call.loop().node().leadership() != null && !call.name().equals("xread");
+        this.request = needsLeader ? RespRequestEncoder.encode(call.arguments()) : null;
         this.attempt = (reply, last) -> {
             try {
                 return attempt.answer(reply, last);
             } catch (ShardNotServedException away) {
                 throw away.withSlotOf(names.stream());
+            } catch (SynapException refused) {
+                if (!needsLeader || !RespCommandDispatcher.isRoleChange(refused.code())) {
+                    throw refused;
+                }
+                // The command is about to move to the next leader.
+                reply.rewind();
+                if (last) {
+                    reply.nullArray();
+                }
+                return last;
             }
         };
         int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
@@ -100,6 +117,7 @@ public final class BlockingCommand {
     private void suspend(long timeoutMillis) {
         SuspendedCommand waiting = connection.suspend();
         waiting.awaited = awaited;
+        waiting.request = request;
         waiting.whenOver(waiter::cancel);
         waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
         suspension = waiting;

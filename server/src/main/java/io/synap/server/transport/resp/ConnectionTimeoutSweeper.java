@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.topology.LeaderTracker;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
@@ -57,6 +58,8 @@ final class ConnectionTimeoutSweeper {
         loop.access().tick();
         loop.pushBuffers().trim();
         loop.shared().statistics().sample(loop.node().engine().usedBytes());
+        LeaderTracker leadership = loop.node().leadership();
+        boolean cutOff = leadership != null && leadership.links().isCutOff();
         long idle = loop.shared().tuning().idleTimeoutMillis();
         for (RespConnection connection : all.toArray(RespConnection[]::new)) {
             long silence = loop.now() - connection.client().activeMillis();
@@ -64,15 +67,24 @@ final class ConnectionTimeoutSweeper {
             boolean waits = (connection.stops().any() && !connection.isClosing())
                     || connection.client().isSubscriber()
                     || loop.shared().monitors().has(connection);
-            boolean silent = idle > 0 && silence > idle && !waits;
+            RespClusterRoute route = connection.route();
+            // The member that relays a connection knows whether its client is idle.
+            boolean elsewhere = route.isRelayed() || route.isForwarding() || route.has(RelayCheckpoint.LISTENING);
+            boolean silent = idle > 0 && silence > idle && !waits && !elsewhere;
+            boolean starved = cutOff
+                    && (connection.client().isSubscriber() || connection.stops().awaitsOthers());
             boolean stuck = connection.isClosing() && silence > CLOSING_MILLIS_MAX;
             // Always called, so that it notices each change once.
             boolean changed = connection.client().who().hasChanged();
             // A login needs no permission, and the leader checks the connections that are forwarded to it.
-            boolean exempt = connection.stops().has(RespBlockReasons.LOGGING_IN | RespBlockReasons.AWAITING_LEADER)
+            boolean exempt = connection
+                            .stops()
+                            .has(RespBlockReasons.LOGGING_IN
+                                    | RespBlockReasons.AWAITING_LEADER
+                                    | RespBlockReasons.AWAITING_UPSTREAM)
                     && !connection.client().isSubscriber();
             boolean refused = waits && changed && !exempt;
-            if (failed || silent || stuck || refused) {
+            if (failed || silent || stuck || refused || starved) {
                 connection.abort();
             } else {
                 connection.checkBuffers(loop.now());

@@ -37,6 +37,9 @@ public final class RespBlockReasons {
     /** The buffers of all connections have no space for a large request or reply. */
     static final int AWAITING_MEMORY = 1 << 10;
 
+    /** The leader has to answer earlier requests first, see {@link RespClusterRoute}. */
+    static final int AWAITING_UPSTREAM = 1 << 11;
+
     private final RespConnection connection;
     private final EventExecutor eventLoop;
     private int reasons;
@@ -178,7 +181,9 @@ public final class RespBlockReasons {
     /** Whether the connection waits for other clients, not for the server. */
     boolean awaitsOthers() {
         SuspendedCommand waiting = suspension;
-        return has(PAUSED) || (waiting != null && waiting.awaitsOthers());
+        return has(PAUSED)
+                || connection.route().has(RelayCheckpoint.BLOCKED)
+                || (waiting != null && waiting.awaitsOthers());
     }
 
     /** Ends the current command if CLIENT UNBLOCK can; returns whether it could. Thread-safe. */

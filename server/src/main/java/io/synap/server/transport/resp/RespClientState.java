@@ -37,6 +37,7 @@ public final class RespClientState implements AccessControl.Client {
     private int patterns;
     private int shardChannels;
     private boolean forwarded;
+    private boolean runsOnMember;
     private @Nullable MultiExecTransaction transaction;
     private @Nullable WatchedKeys watch;
     private @Nullable ClientTrackingState tracking;
@@ -251,6 +252,16 @@ public final class RespClientState implements AccessControl.Client {
     @Override
     public boolean isClusterAware() {
         return isClusterAware;
+    }
+
+    @Override
+    public boolean runsOnMember() {
+        return runsOnMember;
+    }
+
+    /** Sets whether a follower may execute the present command itself. */
+    void runsOnMember(boolean passed) {
+        runsOnMember = passed;
     }
 
     public void learnsSlots() {

@@ -61,6 +61,7 @@ final class RespCommandDispatcher {
         reply.mark();
         RespCommandEntry command = commands.find(arguments);
         var _ = call.takeProgress();
+        access.beginCommand();
         try {
             if (command == null) {
                 connection.client().executing(RespClientState.NO_COMMAND);
@@ -89,8 +90,7 @@ final class RespCommandDispatcher {
             }
             reply.rewind();
             if (command != null && isForNextLeader(connection, command, arguments, error.code())) {
-                endProgress(connection);
-                connection.abort();
+                retryAtNextLeader(connection, error.code());
                 return false;
             }
             refuse(connection.client(), command, error);
@@ -141,20 +141,59 @@ final class RespCommandDispatcher {
         reply.error(error);
     }
 
+    /** Replies to input that is no request, and ends the connection. */
+    void refuseMalformed(RespConnection connection, SynapException malformed) {
+        metrics.invalid();
+        if (connection.route().isForwarding()) {
+            connection.route().refuseLater(malformed);
+            return;
+        }
+        reply.error(malformed);
+        if (malformed.code() == ErrorCode.WRONG_PROTOCOL) {
+            metrics.wrongProtocol();
+            connection
+                    .loop()
+                    .shared()
+                    .wrongProtocolLog()
+                    .refused(connection.client().id(), connection.client().address());
+            connection.closeWhenSent();
+        } else {
+            connection.refuseRest();
+        }
+    }
+
     private static void forward(RespConnection connection, RespCommandEntry command) {
         boolean redirected = isRedirected(connection, command);
         if (!redirected && connection.client().hasLocalState()) {
             connection.abort();
         } else {
-            connection.forward(redirected);
+            connection.route().findLeader(redirected);
         }
+    }
+
+    private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
+        boolean hasBegun = access.hasChanged()
+                || connection.progress() != null
+                || connection.client().hasLocalState();
+        endProgress(connection);
+        if (hasBegun || !connection.route().isEnabled()) {
+            connection.abort();
+        } else {
+            connection.route().retry(refusal);
+        }
+    }
+
+    static boolean isRoleChange(ErrorCode refusal) {
+        return refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY;
     }
 
     /** Calls the handler; false if it has to be called again. */
     private boolean complete(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         MultiExecTransaction transaction = connection.client().transaction();
         try {
-            access.beginCommand();
+            if (node.leadership() != null && !call.hasProgress() && command.needsSubscribers()) {
+                connection.loop().pushBuffers().ensureSubscribersKnown();
+            }
             if (transaction != null && command.isQueued(connection.client())) {
                 transaction.add(call, command);
                 reply.simple("QUEUED");
@@ -224,10 +263,12 @@ final class RespCommandDispatcher {
                 || connection.input().progress() != null
                 || !command.accepts(arguments.count())
                 || !client.identity().isValid()
-                || !needsLeader(client, command, arguments)) {
+                || client.runsOnMember()
+                || !(needsLeader(client, command, arguments)
+                        || connection.route().isAttached(command))) {
             return false;
         }
-        if (connection.takeLeaderMissing()) {
+        if (connection.route().takeLeaderMissing()) {
             if (command.lowerName().equals("multi")) {
                 // Otherwise the commands that follow could be executed on their own.
                 return false;
@@ -250,14 +291,14 @@ final class RespCommandDispatcher {
                         || connection.client().hasLocalState());
     }
 
-    /**
-     * Whether the leadership has ended while a command began. Its connection would end in a moment anyway, and clients repeat a
-     * command after that, but not after an error.
-     */
+    /** Whether the leadership has ended while a command began. Clients would not repeat it after an error. */
     private boolean isForNextLeader(
             RespConnection connection, RespCommandEntry command, RespArguments arguments, ErrorCode refusal) {
-        return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
-                && needsLeader(connection.client(), command, arguments);
+        RespClientState client = connection.client();
+        // PING needs data in the sense of Redis, and a health check must pass a handover.
+        boolean isBrief =
+                refusal == ErrorCode.STARTING && connection.loop().shared().isHandingOver();
+        return isBrief || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
     }
 
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
@@ -275,6 +316,7 @@ final class RespCommandDispatcher {
             throw call.arity();
         }
         RespClientState client = connection.client();
+
         if (connection.input().progress() == null) {
             control.check(command.spec(), client);
         } else {

@@ -29,6 +29,10 @@ public record RespCommandEntry(
 
     private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
 
+    /** The commands beside reads that can be repeated at another leader. */
+    private static final Set<String> HARMLESS =
+            Set.of("ping", "echo", "info", "time", "select", "hello", "auth", "pubsub");
+
     /** The commands that are executed at once after MULTI. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
 
@@ -75,6 +79,26 @@ public record RespCommandEntry(
     /** Whether the transaction of the client queues it. */
     boolean isQueued(RespClientState client) {
         return client.transaction() != null && !NOT_QUEUED.contains(lowerName);
+    }
+
+    /** Whether a second execution changes nothing. */
+    boolean isRepeatable() {
+        return (spec.has(RedisCommandFlag.READONLY) && !spec.mayWrite()) || HARMLESS.contains(lowerName);
+    }
+
+    /** Whether it is XREAD with BLOCK. Each of its options has one value. */
+    boolean isBlockingRead(RespArguments arguments) {
+        for (int i = 1; lowerName.equals("xread") && i < arguments.count() && !arguments.is(i, "STREAMS"); i += 2) {
+            if (arguments.is(i, "BLOCK")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether it can publish, or counts subscribers. */
+    boolean needsSubscribers() {
+        return publishes() || lowerName.equals("pubsub") || isScriptThatMayWrite();
     }
 
     boolean isExec() {

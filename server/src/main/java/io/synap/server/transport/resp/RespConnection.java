@@ -26,8 +26,8 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     private final RespBlockReasons stops;
     private final RespConnectionInput input;
     private final RespConnectionOutput output;
+    private final RespClusterRoute route;
     private boolean inBatch;
-    private boolean leaderMissing;
     /** Created when first needed, since most clients never subscribe. */
     private @Nullable RespPushBuffer subscriptions;
 
@@ -38,6 +38,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         this.client = client;
         this.stops = new RespBlockReasons(this, context.executor());
         this.output = new RespConnectionOutput(loop, context, client);
+        this.route = new RespClusterRoute(this, client, loop.node());
         this.buffers = loop.shared().newAccounting(context.channel(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input = new RespConnectionInput(
@@ -64,6 +65,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     RespConnectionInput input() {
         return input;
+    }
+
+    RespConnectionOutput output() {
+        return output;
+    }
+
+    public RespClusterRoute route() {
+        return route;
     }
 
     public RespBlockReasons stops() {
@@ -157,7 +166,10 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * executed either completes, or the connection is closed: an error would make the client send it again.
      */
     private void refuseArriving(BufferLimitException limit) {
-        if (input.isEmpty() || client.transaction() != null || (input.progress() != null && !input.mustComplete())) {
+        if (input.isEmpty()
+                || client.transaction() != null
+                || route.isForwarding()
+                || (input.progress() != null && !input.mustComplete())) {
             failed(limit);
         } else if (!input.mustComplete()) {
             ConnectionErrorReporter.note(this, limit);
@@ -177,7 +189,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     /** Closes the connection of a client that sends nothing more, once it has its replies. It does not wait for other clients. */
     private void closeAfterInput() {
-        boolean busy = !stops.awaitsOthers() && (isBlocked() || input.hasRequests());
+        boolean busy = !stops.awaitsOthers() && (isBlocked() || input.hasRequests() || route.isForwarding());
         if (input.isEnded() && (isClosing() || !busy)) {
             stops.endSuspension();
             stops.remove(RespBlockReasons.REFUSED);
@@ -192,6 +204,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         if (context.channel().config().isAutoRead() != read) {
             context.channel().config().setAutoRead(read);
         }
+        route.readReplies(!isOutputFull());
     }
 
     // Execution
@@ -202,6 +215,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         try {
             return loop.execute(this, start, end);
         } finally {
+            route.endBatch();
             inBatch = false;
         }
     }
@@ -283,25 +297,6 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     // Another server
 
-    /** See {@link RespLeaderForwarder#open}. */
-    void forward(boolean onlyWaits) {
-        stops.add(RespBlockReasons.AWAITING_LEADER);
-        loop.tunnels().open(this, onlyWaits);
-    }
-
-    /** The connection is not forwarded. */
-    void cancelForwarding(boolean withoutLeader) {
-        leaderMissing = withoutLeader;
-        stops.resumeAfter(RespBlockReasons.AWAITING_LEADER);
-    }
-
-    /** Whether the current request has waited for a leader without success. */
-    boolean takeLeaderMissing() {
-        boolean missing = leaderMissing;
-        leaderMissing = false;
-        return missing;
-    }
-
     /** Tunnels the connection to another server, which gets the pending requests. */
     void switchToTunnel(TcpTunnel tunnel) {
         flush();
@@ -364,7 +359,11 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     void flush() {
-        if (output.flush() || buffers.bytes() != 0 || !input.isEmpty() || client.transaction() != null) {
+        if (output.flush()
+                || buffers.bytes() != 0
+                || !input.isEmpty()
+                || client.transaction() != null
+                || route.isForwarding()) {
             account();
         }
     }
@@ -389,7 +388,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     private void account() {
         buffers.accountHeap(input.heapBytes());
-        buffers.account(output.held(), input.capacity() + client.queuedBytes());
+        buffers.account(output.held(), input.capacity() + client.queuedBytes() + route.unansweredBytes());
     }
 
     /** Checks the limits of the buffers; closes the connection if its client has read nothing for too long. */
@@ -480,6 +479,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     public void channelInactive(ChannelHandlerContext own) {
         stops.add(RespBlockReasons.CLOSING);
         stops.endSuspension();
+        route.close();
         output.release();
         if (subscriptions != null) {
             subscriptions.end();

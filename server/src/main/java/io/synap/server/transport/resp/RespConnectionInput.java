@@ -1,9 +1,13 @@
 package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.synap.protocol.resp.RespParser;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.RespRequestBuffer;
+import io.synap.server.transport.resp.codec.RespRequestEncoder;
+import java.util.Collection;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,11 +158,29 @@ final class RespConnectionInput {
         return !mustComplete();
     }
 
+    /** Puts copies of requests before the pending ones. Not during a batch. */
+    void prepend(Collection<ByteBuf> requests) {
+        ByteBuf rest = take();
+        requests.forEach(each -> append(each.duplicate()));
+        if (rest != null) {
+            append(rest);
+            rest.release();
+        }
+    }
+
     /** Returns everything that is not executed, which belongs to the caller from then on; null if there is nothing. */
     @Nullable
     ByteBuf take() {
+        RespParser started = parser;
+        long start = pending.address();
         parser = null;
-        return pending.take();
+        if (started == null || pending.isEmpty() || !started.isInline() || !started.isAtLastArgument()) {
+            return pending.take();
+        }
+        int length = (int) (started.parse(start, start + pending.length()) - start);
+        ByteBuf first = Unpooled.wrappedBuffer(RespRequestEncoder.encode(started.arguments()));
+        return Unpooled.wrappedBuffer(
+                first, Objects.requireNonNull(pending.take()).skipBytes(length));
     }
 
     void release() {

@@ -27,6 +27,11 @@ final class RespConnectionOutput {
     private @Nullable PendingOutputQueue held;
     private boolean unflushed;
 
+    /** The number of reasons to hold all output. */
+    private int pauses;
+
+    private @Nullable RelayFrameEncoder frames;
+
     RespConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
         this.context = context;
@@ -38,12 +43,29 @@ final class RespConnectionOutput {
         return held;
     }
 
+    void pause() {
+        pauses++;
+    }
+
+    void unpause() {
+        pauses--;
+    }
+
+    boolean isPaused() {
+        return pauses > 0;
+    }
+
+    void frameWith(RelayFrameEncoder encoder) {
+        context.pipeline().addBefore("resp", "frames", encoder);
+        frames = encoder;
+    }
+
     /**
      * Takes the content of a reply. Returns false if it was written. If true, it is held after earlier output until the
      * log position is synced, and {@link #drain} may write it.
      */
     boolean deliver(RespReplyEncoder reply, long awaited) {
-        if (held == null && awaited == 0) {
+        if (held == null && awaited == 0 && pauses == 0) {
             ByteBuf only = reply.takeOnly();
             if (only != null) {
                 write(only);
@@ -63,7 +85,7 @@ final class RespConnectionOutput {
 
     /** Takes messages, to be sent after all earlier output. The buffer belongs to this object from then on. */
     void push(ByteBuf messages) {
-        if (held == null) {
+        if (held == null && pauses == 0) {
             write(messages);
         } else {
             hold(List.of(new ReplyPart.Text(messages)), 0);
@@ -103,7 +125,7 @@ final class RespConnectionOutput {
 
     /** Flushes written output to the socket; returns whether there was any. */
     boolean flush() {
-        boolean wrote = unflushed;
+        boolean wrote = (frames != null && held == null && frames.checkpoint()) || unflushed;
         if (wrote) {
             unflushed = false;
             context.flush();
@@ -114,7 +136,7 @@ final class RespConnectionOutput {
     /** Writes held output that may be sent; returns whether nothing is held any more. */
     boolean drain() {
         PendingOutputQueue output = held;
-        if (output == null) {
+        if (output == null || pauses > 0) {
             return false;
         }
         sent(output.drain(context, loop.node().synced()));

@@ -2,7 +2,6 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
-import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.protocol.resp.RespParser;
@@ -418,7 +417,10 @@ public final class RespEventLoop {
     private long step(RespConnection connection, long at, long end) {
         RespParser parser = connection.input().parser();
         if (parser == null) {
-            if (connection.client().isPlain() && pauses.isOpen() && slow.allowsRuns()) {
+            if (connection.client().isPlain()
+                    && pauses.isOpen()
+                    && slow.allowsRuns()
+                    && connection.route().allowsFastPath()) {
                 long next = fast(connection, at, end);
                 if (next != FastPath.NOT_FAST) {
                     return next == FastPath.LOG_FULL ? 0 : next;
@@ -426,13 +428,15 @@ public final class RespEventLoop {
             }
             parser = parsers.common();
         }
-        slow.beginCommand(connection, end);
+        if (!connection.route().isForwarding()) {
+            slow.beginCommand(connection, end);
+        }
         long next = parse(parser, connection, at, end);
         if (next == 0) {
             parsers.keep(parser, connection);
             return 0;
         }
-        if (!connection.isClosing() && parser.arguments().count() > 0 && !dispatch(connection, parser.arguments())) {
+        if (!connection.isClosing() && parser.arguments().count() > 0 && !route(connection, parser, at, next, end)) {
             parser.hold();
             parsers.keep(parser, connection);
             return 0;
@@ -462,19 +466,19 @@ public final class RespEventLoop {
         try {
             return parser.parse(at, end);
         } catch (SynapException malformed) {
-            reply.error(malformed);
-            metrics.invalid();
             parser.reset();
-            if (malformed.code() == ErrorCode.WRONG_PROTOCOL) {
-                metrics.wrongProtocol();
-                shared.wrongProtocolLog()
-                        .refused(connection.client().id(), connection.client().address());
-                connection.closeWhenSent();
-            } else {
-                connection.refuseRest();
-            }
+            dispatcher.refuseMalformed(connection, malformed);
             return end;
         }
+    }
+
+    /** Returns false if the request must wait. */
+    private boolean route(RespConnection connection, RespParser request, long at, long next, long end) {
+        return switch (connection.route().decide(request, at, next, end)) {
+            case DISPATCH -> dispatch(connection, request.arguments());
+            case FORWARDED -> true;
+            case WAIT -> false;
+        };
     }
 
     private boolean dispatch(RespConnection connection, RespArguments arguments) {

@@ -1,11 +1,14 @@
 package io.synap.server.transport.resp;
 
+import io.netty.channel.ChannelHandlerContext;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.cluster.forwarding.LeaderRouter;
 import io.synap.server.cluster.forwarding.TcpTunnel;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -17,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards whole connections from a member of a cluster to its leader. Confined to one event loop.
+ * Connects the clients of a member to the leader: by a {@link RespUpstream}, or by a tunnel in a cluster without member links.
+ * Confined to one event loop.
  *
  * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
  * address, its credentials and the state of the connection first, see {@code RespReplicationCommands}.
@@ -25,6 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
     public static final String FORWARDED = "SYNAP-RELAY";
+
+    /** The option of REPLCONF that ends the handshake of an upstream. */
+    public static final String FRAMED = "SYNAP-FRAMES";
 
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";
@@ -62,7 +69,7 @@ public final class RespLeaderForwarder {
 
             private void stay(boolean late) {
                 if (!connection.isClosing()) {
-                    connection.cancelForwarding(late);
+                    connection.route().stay(late);
                 }
             }
 
@@ -108,6 +115,11 @@ public final class RespLeaderForwarder {
         if (state.database() != 0) {
             commands.add(List.of("SELECT", Integer.toString(state.database())));
         }
+        boolean framed = connection.route().isEnabled();
+        if (framed) {
+            commands.add(List.of(
+                    "REPLCONF", FRAMED, leader.token(), state.replyMode().name()));
+        }
         String expected = OK.repeat(commands.size());
         Buffer answer = Buffer.buffer();
         long timer = vertx.setTimer(LeaderRouter.CONNECT_MILLIS_MAX, late -> socket.close());
@@ -122,20 +134,37 @@ public final class RespLeaderForwarder {
                 socket.pause();
                 socket.closeHandler(null);
                 vertx.cancelTimer(timer);
-                startTunnel(connection, leader, socket);
+                if (connection.isClosing()) {
+                    var _ = socket.close();
+                } else if (framed) {
+                    startUpstream(connection, leader, socket);
+                } else {
+                    startTunnel(connection, leader, socket);
+                }
             } else if (!expected.startsWith(text) || text.length() > ANSWER_BYTES_MAX) {
                 LOG.debug("the leader refuses a connection: {}", text);
+                if (text.startsWith(OK + "-" + ErrorCode.WRONG_CREDENTIALS.respPrefix())) {
+                    // The password has changed. Further attempts would count as failed logins.
+                    connection.closeWhenSent();
+                }
                 socket.close();
             }
         });
         commands.forEach(each -> socket.write(encode(each)));
     }
 
+    private void startUpstream(RespConnection connection, Server leader, NetSocket socket) {
+        ChannelHandlerContext vertxHandler = VertxInternals.handlerContext(socket);
+        RespUpstream upstream = new RespUpstream(
+                connection, vertxHandler.channel(), connection.client().replyMode() != RespClientState.ReplyMode.ON);
+        vertxHandler.pipeline().addBefore(vertxHandler.name(), "upstream", upstream);
+        Runnable end = upstream::leaderLost;
+        route.add(end, leader);
+        var _ = vertxHandler.channel().closeFuture().addListener(_ -> route.remove(end));
+        connection.route().attach(upstream);
+    }
+
     private void startTunnel(RespConnection connection, Server leader, NetSocket socket) {
-        if (connection.isClosing()) {
-            var _ = socket.close();
-            return;
-        }
         TcpTunnel tunnel = new TcpTunnel(socket);
         Runnable end = tunnel::close;
         route.add(end, leader);
@@ -148,11 +177,6 @@ public final class RespLeaderForwarder {
     }
 
     private static Buffer encode(List<String> command) {
-        Buffer text = Buffer.buffer("*" + command.size() + "\r\n");
-        for (String each : command) {
-            byte[] bytes = each.getBytes(StandardCharsets.UTF_8);
-            text.appendString("$" + bytes.length + "\r\n").appendBytes(bytes).appendString("\r\n");
-        }
-        return text;
+        return Buffer.buffer(RespRequestEncoder.encode(command));
     }
 }

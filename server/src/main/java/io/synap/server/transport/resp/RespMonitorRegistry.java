@@ -27,7 +27,7 @@ public final class RespMonitorRegistry {
     }
 
     boolean has(RespConnection connection) {
-        return all.stream().anyMatch(each -> each.connection.equals(connection));
+        return !isEmpty() && all.stream().anyMatch(each -> each.connection.equals(connection));
     }
 
     /** The handler of MONITOR. It shows all names and values, so the client must be allowed to read everything. */

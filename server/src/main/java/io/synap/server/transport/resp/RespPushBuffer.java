@@ -21,6 +21,9 @@ public abstract class RespPushBuffer {
 
         /** Releases cached memory; called once a second. */
         void trim();
+
+        /** @throws io.synap.server.core.node.ShardBusyException while a new leader waits for the subscribers of other members */
+        void ensureSubscribersKnown();
     }
 
     /** The minimum size of a buffer for messages. */
@@ -118,7 +121,7 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to the output, after all earlier output. */
     void writeTo(RespConnectionOutput output) {
-        ByteBuf full = take();
+        ByteBuf full = connection.route().isInReply() ? null : take();
         if (full != null) {
             output.push(full);
         }
@@ -126,7 +129,7 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to a reply, which keeps them even if it is dropped. */
     void writeTo(RespReplyEncoder reply) {
-        if (buffered == null) {
+        if (buffered == null || connection.route().isInReply()) {
             return;
         }
         reply.push(start, used);
@@ -148,7 +151,8 @@ public abstract class RespPushBuffer {
      *
      * @throws BufferLimitException if it exceeds the limit, or a quarter of it for too long
      */
-    void checkUnread(long bytes, long nowMillis) {
+    void checkUnread(long unsentBytes, long nowMillis) {
+        long bytes = unsentBytes + used;
         long most = connection.loop().settings().pushBytesMax();
         if (tooSlow) {
             return;

@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.transport.resp.limit.BufferOvercommitPermit;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;
@@ -13,6 +14,7 @@ import io.synap.server.transport.resp.stats.WrongProtocolLogger;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the event loops of the Redis protocol share. Thread-safe. */
@@ -42,6 +44,11 @@ public final class RespSharedState {
     private volatile @Nullable ClientPause pause;
     private volatile int port;
 
+    /** The last role of the node. */
+    private volatile ReplicationRole role;
+
+    private volatile boolean handingOver;
+
     RespSharedState(RespSettings settings, DataNode node, AccessControl control, RespHandlerProvider handlers) {
         this.settings = settings;
         this.node = node;
@@ -53,6 +60,27 @@ public final class RespSharedState {
         this.startedWallMillis = node.clock().millis();
         this.tuning = settings.tuning();
         this.buffers = new ConnectionBufferBudget(settings.buffersBytesMax());
+        this.role = node.role();
+        if (node.leadership() != null) {
+            node.onRoleChange(this::roleChanged);
+        }
+    }
+
+    private void roleChanged() {
+        handingOver = role == ReplicationRole.PRIMARY;
+        role = node.role();
+        if (handingOver || role == ReplicationRole.PRIMARY) {
+            Consumer<RespClusterRoute> change = handingOver ? RespClusterRoute::handOver : RespClusterRoute::elected;
+            loops.forEach(loop -> loop.eventLoop()
+                    .execute(() -> clients.all().stream()
+                            .filter(each -> each.loop().equals(loop))
+                            .forEach(each -> change.accept(each.route()))));
+        }
+    }
+
+    /** Whether the node has stopped leading its cluster, and does not follow yet. */
+    boolean isHandingOver() {
+        return node.leadership() != null && (handingOver || role == ReplicationRole.PRIMARY);
     }
 
     RespSettings settings() {

@@ -30,6 +30,9 @@ public final class SuspendedCommand {
 
     private boolean answersItself;
 
+    /** The request, if it has changed nothing yet and only a leader can answer it. */
+    byte @Nullable [] request;
+
     /** The awaited resources; any thread can read it. */
     public volatile List<Awaited> awaited = List.of();
 

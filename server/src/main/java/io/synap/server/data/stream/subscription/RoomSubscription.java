@@ -12,6 +12,7 @@ import io.synap.server.data.presence.PresenceSubscription;
 import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.RoomIdentity;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,11 @@ final class RoomSubscription implements SubscriptionHandle {
     @Override
     public boolean follows(PermissionDomain domain, byte[] name) {
         return domain == PermissionDomain.STREAM && tail.key().equals(Bytes.of(name));
+    }
+
+    @Override
+    public @Nullable CompletionStage<Void> ready() {
+        return options.presence() == null ? null : options.presence().registered();
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
+import io.synap.server.transport.resp.RespLogin;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +72,7 @@ final class RespAuthCommands {
      */
     private void login(RespCommandContext call, String user, String password, Consumer<RespReplyEncoder> reply) {
         RespConnection connection = call.connection();
-        CompletableFuture<ClientIdentity> first = verify(connection, user, password);
+        CompletableFuture<ClientIdentity> first = RespLogin.verify(connection, user, password);
         boolean isBehind = call.loop().node().isBehindLeader();
         if (first.isDone() && !(first.isCompletedExceptionally() && isBehind)) {
             try {
@@ -89,7 +90,7 @@ final class RespAuthCommands {
                 ? first
                 : first.exceptionallyCompose(unknown -> CompletableFuture.runAsync(
                                 () -> {}, CompletableFuture.delayedExecutor(BEHIND_MILLIS_MAX, MILLISECONDS, loop))
-                        .thenCompose(later -> verify(connection, user, password)));
+                        .thenCompose(later -> RespLogin.verify(connection, user, password)));
         var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
             if (failure == null) {
                 identified(call, identity, user, password);
@@ -100,36 +101,11 @@ final class RespAuthCommands {
         })));
     }
 
-    private CompletableFuture<ClientIdentity> verify(RespConnection connection, String user, String password) {
-        String address = connection.client().who().host();
-        try {
-            ClientIdentity known = identify(user, password, address);
-            return known == null
-                    ? authenticator.login(user, password, address).toCompletableFuture()
-                    : CompletableFuture.completedFuture(known);
-        } catch (SynapException unknown) {
-            return CompletableFuture.failedFuture(unknown);
-        }
-    }
-
     private static void identified(RespCommandContext call, ClientIdentity identity, String user, String password) {
         call.loop().identified(call.connection(), identity);
         if (call.loop().node().leadership() != null) {
             call.connection().client().login(user, password);
         }
-    }
-
-    /** The client, if no password has to be computed; null if one has. */
-    private @Nullable ClientIdentity identify(String user, String password, String address) {
-        ClientIdentity guest = authenticator.guest();
-        if (!guest.isValid()) {
-            return authenticator.identify(user, password, address);
-        }
-        // Without users, the default user has no password, so that every password is accepted.
-        if (Authenticator.isDefaultUser(user)) {
-            return guest;
-        }
-        throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
     }
 
     /** The error of a failed login. Wrong credentials are noted for ACL LOG. */

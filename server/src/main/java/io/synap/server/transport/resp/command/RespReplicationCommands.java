@@ -93,6 +93,12 @@ public final class RespReplicationCommands {
             acceptForwarded(call);
             return;
         }
+        if (call.is(1, RespLeaderForwarder.FRAMED) && call.count() == 4) {
+            requireMember(call);
+            call.connection().route().acceptRelay(RespClientState.ReplyMode.valueOf(call.text(3)));
+            call.reply().ok();
+            return;
+        }
         if (!call.is(1, "SYNAP-PORT")) {
             throw RespCommandContext.error(
                     "Unrecognized REPLCONF option: " + RespCommandTable.cText(call.arguments(), 1, 128));
@@ -100,8 +106,7 @@ public final class RespReplicationCommands {
         call.reply().integer(replication.state().port());
     }
 
-    /** Another member forwards the connection of a client, and says what is known about it. */
-    private void acceptForwarded(RespCommandContext call) {
+    private void requireMember(RespCommandContext call) {
         LeaderTracker leadership = node.leadership();
         if (leadership == null || !leadership.isValidToken(call.text(2))) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
@@ -109,6 +114,11 @@ public final class RespReplicationCommands {
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
+    }
+
+    /** Another member forwards the connection of a client, and says what is known about it. */
+    private void acceptForwarded(RespCommandContext call) {
+        requireMember(call);
         RespClientState client = call.connection().client();
         client.forwarded(call.text(3));
         client.resp3(call.is(4, "3"));

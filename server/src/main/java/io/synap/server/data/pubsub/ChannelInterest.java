@@ -1,0 +1,35 @@
+package io.synap.server.data.pubsub;
+
+import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.Objects;
+
+/**
+ * What subscribers on a member have in common, and the leader has to know.
+ *
+ * @param group the queue group; empty for none
+ */
+record ChannelInterest(ChannelPattern pattern, String group) {
+    static ChannelInterest of(PubSubSubscription subscription) {
+        return new ChannelInterest(subscription.pattern(), Objects.requireNonNullElse(subscription.group(), ""));
+    }
+
+    void writeTo(DataOutputStream out) throws IOException {
+        ShardGroupRpcCodec.write(out, pattern.bytes());
+        out.writeUTF(pattern.kind().name());
+        out.writeUTF(group);
+    }
+
+    static ChannelInterest read(DataInputStream in) throws IOException {
+        byte[] name = ShardGroupRpcCodec.bytes(in);
+        ChannelPattern pattern = switch (ChannelPattern.Kind.valueOf(in.readUTF())) {
+            case CHANNEL -> ChannelPattern.channel(name);
+            case LEVELS -> ChannelPattern.levels(name);
+            case GLOB -> ChannelPattern.glob(name);
+            case SHARD_CHANNEL -> ChannelPattern.shardChannel(name);
+        };
+        return new ChannelInterest(pattern, in.readUTF());
+    }
+}

@@ -1,0 +1,91 @@
+package io.synap.server.transport.resp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the leader tells a member about a relayed connection, between two replies. So the member parses no reply.
+ *
+ * <p>The member sends plain requests. The leader sends frames that start with an i32: the length of a piece of output, the negated
+ * length of a checkpoint, or {@link #CLOSE}.
+ *
+ * @param answeredBytes all requests before this offset have their replies
+ * @param session null if it has not changed
+ */
+record RelayCheckpoint(
+        long answeredBytes, int flags, @Nullable Session session) {
+    /** The leader ends the client's connection on purpose, as after CLIENT KILL. */
+    static final int CLOSE = 0;
+
+    /** The connection has state that no other leader can take over. */
+    static final int PINNED = 1;
+
+    static final int IN_TRANSACTION = 1 << 1;
+
+    /** A command waits for other clients. The offset has not advanced, although earlier requests can have replies. */
+    static final int BLOCKED = 1 << 2;
+
+    /** The client listens without requests, so it is not idle. */
+    static final int LISTENING = 1 << 3;
+
+    /** The leadership has ended. No request after the offset was executed, and none will be. */
+    static final int RELEASED = 1 << 4;
+
+    /** The state with which a connection continues at the next leader. */
+    record Session(
+            boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {
+        static Session of(RespClientState client) {
+            return new Session(
+                    client.isResp3(),
+                    client.database(),
+                    client.name(),
+                    client.libraryName(),
+                    client.libraryVersion(),
+                    client.login());
+        }
+
+        /** The login has to be verified separately. */
+        void copyTo(RespClientState client) {
+            client.resp3(resp3);
+            client.select(database);
+            client.name(name);
+            client.libraryName(libraryName);
+            client.libraryVersion(libraryVersion);
+        }
+    }
+
+    ByteBuf frame(ByteBufAllocator allocator) {
+        ByteBuf out =
+                allocator.directBuffer(16).writeInt(0).writeLong(answeredBytes).writeByte(flags);
+        if (session != null) {
+            out.writeBoolean(session.resp3).writeByte(session.database);
+            Stream.concat(Stream.of(session.name, session.libraryName, session.libraryVersion), session.login.stream())
+                    .map(text -> text.getBytes(StandardCharsets.UTF_8))
+                    .forEach(bytes -> out.writeInt(bytes.length).writeBytes(bytes));
+        }
+        return out.setInt(0, Integer.BYTES - out.readableBytes());
+    }
+
+    /** @param in a frame without its length */
+    static RelayCheckpoint read(ByteBuf in) {
+        return new RelayCheckpoint(in.readLong(), in.readByte(), in.isReadable() ? readSession(in) : null);
+    }
+
+    private static Session readSession(ByteBuf in) {
+        return new Session(
+                in.readBoolean(),
+                in.readByte(),
+                text(in),
+                text(in),
+                text(in),
+                in.isReadable() ? List.of(text(in), text(in)) : List.of());
+    }
+
+    private static String text(ByteBuf in) {
+        return in.readString(in.readInt(), StandardCharsets.UTF_8);
+    }
+}

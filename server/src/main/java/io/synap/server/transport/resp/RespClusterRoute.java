@@ -1,0 +1,417 @@
+package io.synap.server.transport.resp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.synap.protocol.command.CommandFamily;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.resp.RespArguments;
+import io.synap.protocol.resp.RespParser;
+import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLinks;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides where each request of one connection is executed in a cluster. Confined to the connection's event loop.
+ *
+ * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads, all behind a fence. The rest goes
+ * to the leader through a {@link RespUpstream}. A request is executed here only when the upstream has answered all earlier ones.
+ */
+public final class RespClusterRoute {
+    /** The outcome for a request. */
+    enum Decision {
+        /** It goes to the dispatcher, which can still ask for an upstream. */
+        DISPATCH,
+        FORWARDED,
+        WAIT
+    }
+
+    private enum Kind {
+        SUBSCRIBE,
+        /** It needs neither data nor a leader. */
+        UNFENCED,
+        RESET,
+        BLOCKING_READ,
+        READ,
+        OTHER
+    }
+
+    /** A read that loses this many upstreams in a row closes the connection, because it may be the cause. */
+    private static final int REPEATS_MAX = 5;
+
+    private static final long NOT_FENCED = Long.MIN_VALUE;
+
+    private final RespConnection connection;
+    private final RespClientState client;
+    private final DataNode node;
+
+    /** Null outside a cluster. */
+    private final @Nullable MemberLinks links;
+
+    private @Nullable RespUpstream upstream;
+
+    /** Set on the leader, for a connection that a member relays. */
+    private @Nullable RelayFrameEncoder frames;
+
+    /** Whether the client has used data through this follower. Then INFO, CONFIG, CLIENT and SHUTDOWN are for the leader. */
+    private boolean attached;
+
+    private boolean leaderMissing;
+    private int repeats;
+
+    /** Whether this follower has tried the present read, which has turned out to write. */
+    private boolean refusedHere;
+
+    /** The input up to this offset had arrived before the last fence, and nothing was forwarded since. */
+    private long fencedBytes = NOT_FENCED;
+
+    private long fenceMillis;
+
+    /** A protocol error that has to follow the replies of the upstream. */
+    private @Nullable SynapException malformed;
+
+    RespClusterRoute(RespConnection connection, RespClientState client, DataNode node) {
+        this.connection = connection;
+        this.client = client;
+        this.node = node;
+        LeaderTracker leadership = node.leadership();
+        this.links = leadership == null ? null : leadership.links();
+    }
+
+    /** Whether the cluster relays requests. Otherwise it tunnels whole connections. */
+    boolean isEnabled() {
+        return links != null && links.isEnabled();
+    }
+
+    // Requests
+
+    /** Whether the next request needs no decision if it is one of the {@link FastPath}. */
+    boolean allowsFastPath() {
+        if (links == null) {
+            return true;
+        }
+        beginRequest();
+        return upstream == null
+                && (frames == null || !frames.isReleasing())
+                && (!node.isBehindLeader() || client.allowsStaleReads());
+    }
+
+    private void beginRequest() {
+        if (client.runsOnMember()) {
+            client.runsOnMember(false);
+            // The last request had the time of its fence.
+            connection.loop().access().tick();
+        }
+    }
+
+    /** Whether the upstream has requests to answer. */
+    boolean isForwarding() {
+        return upstream != null && !upstream.isSettled();
+    }
+
+    /** Decides for the request between two addresses; {@code inputEnd} is the end of all input. */
+    Decision decide(RespParser request, long start, long end, long inputEnd) {
+        if (links == null || connection.progress() != null) {
+            return Decision.DISPATCH;
+        }
+        beginRequest();
+        if (frames != null) {
+            if (node.isBehindLeader()) {
+                frames.release();
+            }
+            return frames.isReleasing() ? await() : Decision.DISPATCH;
+        }
+        if (upstream == null && !(node.isBehindLeader() && links.isEnabled())) {
+            leaderMissing &= node.isBehindLeader();
+            refusedHere = false;
+            return Decision.DISPATCH;
+        }
+        RespCommandEntry command = connection.loop().commands().find(request.arguments());
+        Kind kind = refusedHere ? Kind.OTHER : kind(command, request.arguments());
+        if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
+            return await();
+        }
+        RespUpstream open = upstream;
+        if (open != null) {
+            if (isForUpstream(open, kind) && open.hasCapacity()) {
+                fencedBytes = NOT_FENCED;
+                refusedHere = false;
+                open.send(request, start, end, command != null && command.isRepeatable());
+                return Decision.FORWARDED;
+            }
+            if (!open.isSettled() || !open.hasCapacity()) {
+                return await();
+            }
+            if (kind == Kind.RESET
+                    || (kind == Kind.SUBSCRIBE && !client.isResp3() && !open.has(RelayCheckpoint.PINNED))) {
+                close();
+            }
+        }
+        return kind == Kind.OTHER || leaderMissing
+                ? Decision.DISPATCH
+                : serve(kind, client.bytesIn() - (inputEnd - end), links);
+    }
+
+    private Kind kind(@Nullable RespCommandEntry command, RespArguments arguments) {
+        if (command == null || !command.accepts(arguments.count()) || client.transaction() != null) {
+            return Kind.OTHER;
+        }
+        Kind kind = switch (command.lowerName()) {
+            case "subscribe", "psubscribe", "ssubscribe" -> Kind.SUBSCRIBE;
+            case "unsubscribe", "punsubscribe", "sunsubscribe" -> Kind.UNFENCED;
+            case "reset" -> Kind.RESET;
+            default -> client.isSubscriberMode() ? Kind.UNFENCED : Kind.OTHER;
+        };
+        if (kind != Kind.OTHER || client.isClusterAware()) {
+            return kind;
+        }
+        if (command.isBlockingRead(arguments)) {
+            return Kind.BLOCKING_READ;
+        }
+        return LeaderForwardingPolicy.isMemberRead(node, command.spec()) ? Kind.READ : Kind.OTHER;
+    }
+
+    private boolean isForUpstream(RespUpstream open, Kind kind) {
+        boolean pinned = open.has(RelayCheckpoint.PINNED);
+        return switch (kind) {
+            case OTHER -> true;
+            case RESET -> false;
+            // A read behind a write follows it, so that a pipeline does not stall.
+            case READ -> pinned || !open.isSettled();
+            case BLOCKING_READ -> pinned && open.isSettled();
+            case SUBSCRIBE, UNFENCED ->
+                pinned && open.isSettled() && (!client.isSubscriber() || open.has(RelayCheckpoint.IN_TRANSACTION));
+        };
+    }
+
+    private Decision serve(Kind kind, long requestEnd, MemberLinks cluster) {
+        if (kind != Kind.UNFENCED && kind != Kind.RESET && client.identity().isValid()) {
+            if (requestEnd > fencedBytes || node.role() == ReplicationRole.LOADING) {
+                fence(cluster);
+                return Decision.WAIT;
+            }
+            attached = true;
+            connection.loop().access().readAt(fenceMillis);
+        }
+        client.runsOnMember(true);
+        return Decision.DISPATCH;
+    }
+
+    private void fence(MemberLinks cluster) {
+        long arrived = client.bytesIn();
+        connection.stops().add(RespBlockReasons.AWAITING_LEADER);
+        var _ = cluster.fence()
+                .whenCompleteAsync(
+                        (time, failure) -> {
+                            if (failure == null) {
+                                fencedBytes = arrived;
+                                fenceMillis = time;
+                            }
+                            if (failure != null && upstream != null) {
+                                connection.closeWhenSent();
+                            }
+                            stay(failure != null);
+                        },
+                        connection.loop().eventLoop());
+    }
+
+    private Decision await() {
+        connection.stops().add(RespBlockReasons.AWAITING_UPSTREAM);
+        return Decision.WAIT;
+    }
+
+    /** Whether a command that is about no data is for the leader too. */
+    boolean isAttached(RespCommandEntry command) {
+        return attached
+                && !client.isClusterAware()
+                && client.transaction() == null
+                && (command.spec().family() != CommandFamily.CONNECTION
+                        || command.lowerName().equals("client"));
+    }
+
+    /** Holds the output until the leader knows a change of the subscriptions. */
+    public void confirmAfter(CompletionStage<?> registered) {
+        connection.output().pause();
+        var _ = registered.whenCompleteAsync(
+                (_, failure) -> {
+                    if (failure == null) {
+                        connection.output().unpause();
+                        connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+                    } else {
+                        connection.abort();
+                    }
+                },
+                connection.loop().eventLoop());
+    }
+
+    /** Ends the connection with a protocol error, after the replies of the upstream. */
+    void refuseLater(SynapException error) {
+        malformed = error;
+        connection.stops().add(RespBlockReasons.AWAITING_LEADER);
+    }
+
+    void endBatch() {
+        if (upstream != null) {
+            upstream.endBatch();
+        }
+    }
+
+    // The upstream
+
+    /** See {@link RespLeaderForwarder#open}. */
+    void findLeader(boolean onlyWaits) {
+        if (frames != null) {
+            frames.release();
+            var _ = await();
+        } else {
+            connection.stops().add(RespBlockReasons.AWAITING_LEADER);
+            connection.loop().tunnels().open(connection, onlyWaits);
+        }
+    }
+
+    /** The role of this node has refused the present request, which is decided again in a moment. */
+    void retry(ErrorCode refusal) {
+        refusedHere = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
+        connection.stops().awaitShard();
+    }
+
+    /** The waiting request is decided again. */
+    void stay(boolean withoutLeader) {
+        leaderMissing = withoutLeader;
+        connection.stops().resumeAfter(RespBlockReasons.AWAITING_LEADER);
+    }
+
+    /** Whether the current request has waited for a leader without success. */
+    boolean takeLeaderMissing() {
+        boolean missing = leaderMissing;
+        refusedHere &= !missing;
+        leaderMissing = false;
+        return missing;
+    }
+
+    void attach(RespUpstream opened) {
+        close();
+        upstream = opened;
+        attached = true;
+        client.replyMode(RespClientState.ReplyMode.ON);
+        stay(false);
+    }
+
+    void readReplies(boolean more) {
+        if (upstream != null) {
+            upstream.read(more);
+        }
+    }
+
+    /** Whether the last checkpoint of the upstream had one of these flags. */
+    boolean has(int flags) {
+        return upstream != null && upstream.has(flags);
+    }
+
+    /** Whether local messages must wait, because the client has a part of a reply. */
+    boolean isInReply() {
+        return upstream != null && upstream.isInReply();
+    }
+
+    long unansweredBytes() {
+        return upstream == null ? 0 : upstream.unansweredBytes();
+    }
+
+    void reached(RelayCheckpoint checkpoint) {
+        repeats = 0;
+        RelayCheckpoint.Session session = checkpoint.session();
+        if (session != null) {
+            session.copyTo(client);
+            if (!session.login().equals(client.login())) {
+                login(session.login().getFirst(), session.login().getLast());
+            }
+        }
+        if (client.isSubscriber()) {
+            connection.subscriptions().writeTo(connection.output());
+        }
+        if (malformed != null && !isForwarding()) {
+            connection.output().error(malformed.code().respPrefix() + " " + malformed.getMessage());
+            close();
+            connection.refuseRest();
+        }
+    }
+
+    /** Repeats a login that the leader has accepted, for the requests that are executed here. */
+    private void login(String user, String password) {
+        RespEventLoop loop = connection.loop();
+        client.login(user, password);
+        connection.stops().add(RespBlockReasons.LOGGING_IN);
+        var _ = Objects.requireNonNull(links)
+                .fence()
+                .thenComposeAsync(_ -> RespLogin.verify(connection, user, password), loop.eventLoop())
+                .whenCompleteAsync(
+                        (identity, failure) -> {
+                            if (failure != null) {
+                                connection.closeWhenSent();
+                            } else if (client.login().equals(List.of(user, password))) {
+                                loop.identified(connection, identity);
+                                connection.stops().resumeAfter(RespBlockReasons.LOGGING_IN);
+                            }
+                        },
+                        loop.eventLoop());
+    }
+
+    /** The upstream has ended, and its unanswered requests are decided again. */
+    void repeat(Collection<ByteBuf> requests) {
+        upstream = null;
+        if (malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
+            connection.closeWhenSent();
+        } else if (!requests.isEmpty()) {
+            connection.input().prepend(requests);
+        }
+    }
+
+    /** Closes the upstream. */
+    void close() {
+        if (upstream != null) {
+            upstream.close();
+            upstream = null;
+        }
+    }
+
+    // The leader
+
+    /** Accepts the connection as the upstream of a member. */
+    public void acceptRelay(RespClientState.ReplyMode replyMode) {
+        frames = new RelayFrameEncoder(connection, replyMode);
+        connection.output().frameWith(frames);
+    }
+
+    boolean isRelayed() {
+        return frames != null;
+    }
+
+    /** This node has become the leader, so the connection is one to the leader itself. */
+    void elected() {
+        attached = false;
+    }
+
+    /** The leadership of this node ends. A blocked command starts again at the next leader. */
+    void handOver() {
+        if (client.hasLocalState() || (client.isForwarded() && frames == null)) {
+            connection.closeWhenSent();
+            return;
+        }
+        if (frames != null) {
+            frames.release();
+        }
+        SuspendedCommand blocked = connection.stops().suspension();
+        if (blocked != null && blocked.request != null) {
+            connection.stops().endSuspension();
+            connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
+        }
+        connection.resume();
+    }
+}

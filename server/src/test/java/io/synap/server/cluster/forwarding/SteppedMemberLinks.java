@@ -1,0 +1,153 @@
+package io.synap.server.cluster.forwarding;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.server.core.node.DataMemoryBudget;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLink;
+import io.synap.server.core.topology.MemberLinks;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/** Nodes whose member links deliver only when the test says so. Confined to the test's thread, which is their event loop. */
+public final class SteppedMemberLinks implements AutoCloseable {
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final List<DataNode> nodes = new ArrayList<>();
+    private int messagesToMembers;
+
+    private final class End implements MemberLink {
+        private final String peer;
+        private final MemberLinks.Side side;
+        private final boolean ofLeader;
+        private End other = this;
+
+        End(DataNode own, DataNode peer, boolean ofLeader) {
+            this.peer = leadership(peer).self();
+            this.ofLeader = ofLeader;
+            this.side = ofLeader
+                    ? leadership(own).links().asLeader()
+                    : leadership(own).links().asMember();
+        }
+
+        @Override
+        public String peer() {
+            return peer;
+        }
+
+        @Override
+        public boolean send(Kind kind, byte[] message) {
+            messagesToMembers += ofLeader ? 1 : 0;
+            loop().execute(() -> {
+                if (other.side.links().contains(other)) {
+                    other.side.received(other, kind, ByteBuffer.wrap(message));
+                }
+            });
+            return true;
+        }
+
+        @Override
+        public boolean isWritable() {
+            return true;
+        }
+
+        @Override
+        public void close() {
+            side.down(this);
+            other.side.down(other);
+        }
+    }
+
+    private static LeaderTracker leadership(DataNode node) {
+        return Objects.requireNonNull(node.leadership());
+    }
+
+    /** Adds a follower without a link. */
+    public DataNode add() {
+        StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20));
+        DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.ALLKEYS_LRU);
+        DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
+        node.joinCluster(new LeaderTracker("n" + nodes.size(), new SecureRandom()));
+        node.become(ReplicationRole.REPLICA);
+        leadership(node).links().start(() -> new MemberLinks.Client() {
+            @Override
+            public boolean isEnabled() {
+                return true;
+            }
+
+            @Override
+            public boolean isCutOff() {
+                return false;
+            }
+
+            @Override
+            public CompletableFuture<Long> fence() {
+                throw new AssertionError("a registration needs no fence");
+            }
+        });
+        nodes.add(node);
+        return node;
+    }
+
+    /** Closes all links, and lets a node lead. */
+    public void elect(int leader) {
+        for (DataNode each : nodes) {
+            if (!each.isBehindLeader()) {
+                each.become(ReplicationRole.LOADING);
+                leadership(each).links().asLeader().links().forEach(MemberLink::close);
+                each.become(ReplicationRole.REPLICA);
+            }
+            leadership(each).leader("n" + leader);
+        }
+        nodes.get(leader).become(ReplicationRole.PRIMARY);
+    }
+
+    /** Links members to the leader, and delivers everything. */
+    public void link(int... members) {
+        DataNode leader = nodes.stream()
+                .filter(each -> !each.isBehindLeader())
+                .findFirst()
+                .orElseThrow();
+        for (int member : members) {
+            End ofLeader = new End(leader, nodes.get(member), true);
+            End ofMember = new End(nodes.get(member), leader, false);
+            ofLeader.other = ofMember;
+            ofMember.other = ofLeader;
+            ofLeader.side.up(ofLeader);
+            ofMember.side.up(ofMember);
+        }
+        deliver();
+    }
+
+    public void cut(int member) {
+        Objects.requireNonNull(leadership(nodes.get(member)).links().toLeader()).close();
+    }
+
+    /** Delivers everything; returns the number of messages to members since the last call. */
+    public int deliver() {
+        channel.runPendingTasks();
+        int count = messagesToMembers;
+        messagesToMembers = 0;
+        return count;
+    }
+
+    public EventExecutor loop() {
+        return channel.eventLoop();
+    }
+
+    @Override
+    public void close() {
+        nodes.forEach(each -> each.engine().close());
+    }
+}

@@ -1,0 +1,129 @@
+package io.synap.server.data.presence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.server.cluster.forwarding.SteppedMemberLinks;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Presence across three members, of which the first one leads. */
+class PresenceRelayTest {
+    private static final Bytes ROOM = Bytes.utf8("lobby");
+    private static final int GRACE_MILLIS = 5_000;
+
+    private final SteppedMemberLinks cluster = new SteppedMemberLinks();
+    private final List<PresenceService> nodes = new ArrayList<>();
+    private long now;
+
+    @BeforeEach
+    void start() {
+        for (int i = 0; i < 3; i++) {
+            nodes.add(new PresenceService(new PresenceLimits(GRACE_MILLIS, 3, 10), Clock.systemUTC(), () -> now));
+            PresenceRelay.connect(nodes.getLast(), cluster.add());
+        }
+        cluster.elect(0);
+        cluster.link(1, 2);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private PresenceService.Hold join(int node, String member) {
+        PresenceService.Hold hold = nodes.get(node).join(ROOM, member, Bytes.EMPTY);
+        cluster.deliver();
+        hold.confirm();
+        return hold;
+    }
+
+    private List<String> watch(int node) {
+        List<String> seen = new ArrayList<>();
+        nodes.get(node)
+                .watch(
+                        ROOM,
+                        change -> seen.add(
+                                (change.joined() ? "+" : "-") + change.member().id() + " " + change.members()));
+        cluster.deliver();
+        return seen;
+    }
+
+    private void advance(long millis) {
+        now += millis;
+        nodes.forEach(PresenceService::sweep);
+        cluster.deliver();
+    }
+
+    @Test
+    void watchersOnAllNodesSeeTheSameChanges() {
+        join(0, "a");
+        List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
+        PresenceService.Hold first = join(1, "b");
+        PresenceService.Hold second = join(2, "b");
+        first.close();
+        join(2, "c");
+        second.close();
+        cluster.deliver();
+        advance(GRACE_MILLIS);
+        assertThat(watchers).containsOnly(List.of("+b 2", "+c 3", "-b 2"));
+    }
+
+    @Test
+    void theLimitOfARoomHoldsAcrossNodes() {
+        IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
+        assertThatThrownBy(() -> join(1, "late")).hasMessageContaining("presence.members_max");
+    }
+
+    @Test
+    void aHandoverShowsNothingIfAllRegisterWithinTheGraceTime() {
+        IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
+        List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
+        cluster.elect(1);
+        cluster.link(2);
+        advance(GRACE_MILLIS - 1);
+        cluster.link(0);
+        advance(2 * GRACE_MILLIS);
+        assertThat(watchers).containsOnly(List.of());
+        assertThat(nodes.get(1).list(ROOM, null, 9))
+                .extracting(PresentMember::connections)
+                .containsExactly(1, 1, 1);
+    }
+
+    @Test
+    void clientsOfADeadLeaderLeaveAlsoIfItsSuccessorNeverKnewThem() {
+        join(0, "gone");
+        join(0, "moves");
+        List<String> seen = watch(2);
+        cluster.elect(1);
+        join(1, "meanwhile");
+        cluster.link(2);
+        advance(GRACE_MILLIS - 1);
+        join(1, "moves");
+        advance(1);
+        assertThat(seen).containsExactly("+meanwhile 3", "-gone 2");
+    }
+
+    @Test
+    void clientsOfADeadFollowerLeave() {
+        join(1, "gone");
+        List<String> seen = watch(2);
+        cluster.cut(1);
+        advance(GRACE_MILLIS);
+        assertThat(seen).containsExactly("-gone 0");
+    }
+
+    @Test
+    void aFollowerForgetsARoomThatItsClientsHaveLeft() {
+        join(0, "a");
+        join(1, "b").close();
+        cluster.deliver();
+        assertThat(nodes.get(1).total()).isZero();
+    }
+}

@@ -1,0 +1,185 @@
+package io.synap.server.data.pubsub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.command.PermissionDomain;
+import io.synap.server.cluster.forwarding.SteppedMemberLinks;
+import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.security.EffectivePermissions;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Channels across three members, of which the first one leads. */
+class PubSubRelayTest {
+    private static final byte[] NEWS = utf8("news");
+
+    private final SteppedMemberLinks cluster = new SteppedMemberLinks();
+    private final List<PubSubService> hubs = new ArrayList<>();
+    private final List<Runnable> timeouts = new ArrayList<>();
+
+    private final class Reader implements PubSubSubscriber {
+        final List<String> got = new ArrayList<>();
+        final PubSubSubscription subscription;
+        EffectivePermissions rights = EffectivePermissions.ALL;
+
+        Reader(int member, String pattern, @Nullable String group) {
+            subscription = hubs.get(member).subscribe(this, ChannelPattern.levels(pattern), group);
+        }
+
+        Reader(int member) {
+            this(member, "news", null);
+        }
+
+        @Override
+        public EventExecutor loop() {
+            return cluster.loop();
+        }
+
+        @Override
+        public void receive(PubSubMessage message, PubSubSubscription through) {
+            got.add(new String(message.payload(), StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public void interrupted(boolean byFailover) {
+            got.add(byFailover ? "failover" : "lost link");
+        }
+
+        @Override
+        public void flush() {
+            // It has no buffer.
+        }
+
+        @Override
+        public EffectivePermissions rights() {
+            return rights;
+        }
+    }
+
+    @BeforeEach
+    void start() {
+        for (int i = 0; i < 3; i++) {
+            hubs.add(new PubSubService(new PubSubLimits(5_000, 64, 1024), Clock.systemUTC(), 0));
+            PubSubRelay.connect(hubs.getLast(), cluster.add(), cluster::loop, timeouts::add);
+        }
+        cluster.elect(0);
+        cluster.link(1, 2);
+        timeouts.removeLast().run();
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private int publish(int leader, String text) {
+        PubSubService hub = hubs.get(leader);
+        hub.ensureSubscribersKnown();
+        return hub.publish(hub.message(NEWS, utf8(text), Map.of()));
+    }
+
+    @Test
+    void aMemberGetsOneCopyAndTheLeaderCountsEachSubscriber() {
+        List<Reader> readers = List.of(
+                new Reader(0), new Reader(1), new Reader(1), new Reader(1, "*", null), new Reader(1, "news", "g"));
+        cluster.deliver();
+        assertThat(hubs.getFirst().subscriptions(NEWS, false)).isEqualTo(4);
+        assertThat(publish(0, "a")).isEqualTo(5);
+        assertThat(cluster.deliver()).isEqualTo(1);
+        assertThat(readers).allSatisfy(each -> assertThat(each.got).containsExactly("a"));
+
+        hubs.get(1).unsubscribe(readers.get(1).subscription);
+        cluster.deliver();
+        assertThat(publish(0, "b")).isEqualTo(4);
+        cluster.cut(1);
+        assertThat(publish(0, "c")).isEqualTo(1);
+    }
+
+    @Test
+    void aSubscriptionIsConfirmedWhenTheNextLeaderHasEveryBatch() {
+        IntStream.range(0, 4_000)
+                .forEach(i -> List.of(1, 2).forEach(member -> new Reader(member, "channel-" + i, null)));
+        CompletionStage<Integer> known = Objects.requireNonNull(hubs.get(1).registeredWithLeader())
+                .thenApply(_ -> hubs.get(2).subscriptions());
+        cluster.elect(2);
+        cluster.link(1);
+        // The limit applies to each member.
+        assertThat(known).isCompletedWithValue(8_000);
+    }
+
+    @Test
+    void subscribersOfAQueueGroupGetEqualSharesOnAllMembers() {
+        List<Reader> readers = IntStream.of(0, 1, 1, 2)
+                .mapToObj(member -> new Reader(member, "news", "g"))
+                .toList();
+        cluster.deliver();
+        IntStream.range(0, 8).forEach(i -> assertThat(publish(0, "m" + i)).isEqualTo(1));
+        cluster.deliver();
+        assertThat(readers).allSatisfy(each -> assertThat(each.got).hasSize(2));
+        assertThat(readers.stream().flatMap(each -> each.got.stream())).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aKeyspaceNotificationOfAllMembersArrivesOnce() {
+        Reader plain = new Reader(1);
+        Reader forbidden = new Reader(1, "news", "g");
+        Reader shared = new Reader(1, "news", "g");
+        forbidden.rights = EffectivePermissions.NONE;
+        cluster.deliver();
+        hubs.forEach(hub ->
+                hub.loop(cluster.loop()).publish(hub.ownMessage(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"))));
+        cluster.deliver();
+        assertThat(plain.got).containsExactly("set");
+        assertThat(shared.got).containsExactly("set");
+        assertThat(forbidden.got).isEmpty();
+    }
+
+    @Test
+    void aNewLeaderPublishesWhenAllMembersHaveRegistered() {
+        List<Reader> readers = List.of(new Reader(0), new Reader(1), new Reader(2));
+        cluster.deliver();
+        publish(0, "before");
+        cluster.deliver();
+        cluster.elect(1);
+        cluster.link(2);
+        assertThatThrownBy(() -> publish(1, "early")).isInstanceOf(ShardBusyException.class);
+        cluster.link(0);
+        assertThat(publish(1, "after")).isEqualTo(3);
+        cluster.deliver();
+        assertThat(readers).allSatisfy(each -> assertThat(each.got).containsExactly("before", "failover", "after"));
+    }
+
+    @Test
+    void aDeadMemberHoldsPublishersOnlyUntilTheTimeout() {
+        cluster.elect(1);
+        cluster.link(2);
+        timeouts.removeLast().run();
+        assertThat(publish(1, "a")).isZero();
+    }
+
+    @Test
+    void aSecondLinkOfAMemberReplacesTheFirst() {
+        Reader reader = new Reader(1);
+        cluster.deliver();
+        cluster.link(1);
+        assertThat(publish(0, "a")).isEqualTo(1);
+        cluster.deliver();
+        assertThat(reader.got).containsExactly("lost link", "a");
+    }
+}
