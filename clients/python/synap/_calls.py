@@ -203,7 +203,8 @@ class Calls:
     @staticmethod
     def _tries_again(call: Call, error: SynapError) -> bool:
         if error.code == "LEADER_LOST":
-            return call.can_be_repeated
+            # The server has repeated what it could. A numbered write would be executed after later ones.
+            return call.can_be_repeated and not call.number
         if call.in_doubt or call.name.startswith("subscription."):
             return error.retry_is_safe
         return error.code in _TEMPORARY

@@ -15,7 +15,7 @@ from typing import Literal, Protocol, TypeAlias
 from ._calls import Call, Calls
 from ._options import Endpoint, Options, pause
 from ._values import Fields
-from ._websocket import ProtocolError, RefusedError, TooLargeError, WebSocket, connect
+from ._websocket import NoLeaderError, ProtocolError, RefusedError, TooLargeError, WebSocket, connect
 from .errors import InvalidRequestError, SynapError, UnavailableError
 
 State: TypeAlias = Literal["idle", "connecting", "connected", "reconnecting", "closed"]
@@ -221,7 +221,8 @@ class Link:
                 self.calls.refused(str(failure))
             self.calls.connection_lost(self._reason)
         self._enter("reconnecting")
-        return self._answered and isinstance(failure, OSError) and not isinstance(failure, ProtocolError | TimeoutError)
+        unusable = isinstance(failure, NoLeaderError | ProtocolError | TimeoutError)
+        return self._answered and isinstance(failure, OSError) and not unusable
 
     def _exchange(self, websocket: WebSocket) -> None:
         with _Selector() as selector:
@@ -257,11 +258,11 @@ class Link:
                 feed._receive(message)
 
     def _leave_if_useless(self, answer: Fields) -> None:
-        """Ends a connection to a replica, or with an expired token, if the next one can be better."""
-        replica = answer["code"] == "READ_ONLY" and len(self.options.endpoints) > 1
-        if replica or (answer["code"] == "UNAUTHENTICATED" and callable(self.options.token)):
+        """Ends a connection that takes no writes, or with an expired token, if the next one can be better."""
+        no_writes = answer["code"] in ("READ_ONLY", "NO_LEADER") and len(self.options.endpoints) > 1
+        if no_writes or (answer["code"] == "UNAUTHENTICATED" and callable(self.options.token)):
             self.calls.take_back(answer)
-            self._answered &= not replica
+            self._answered &= not no_writes
             raise ConnectionError(answer["error"])
 
 

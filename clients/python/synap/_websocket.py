@@ -32,6 +32,10 @@ class TooLargeError(ConnectionError):
     """The server has closed the connection because a message was too large for it."""
 
 
+class NoLeaderError(ConnectionError):
+    """The server is cut off from its cluster, so another one is better."""
+
+
 class RefusedError(ConnectionError):
     """The application's backend has refused the connection, so the server has executed nothing on it."""
 
@@ -62,7 +66,7 @@ def _upgrade(stream: socket.socket, endpoint: Endpoint, headers: Mapping[str, st
         **headers,
     }
     lines = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
-    stream.sendall(f"GET {endpoint.path}/ws HTTP/1.1\r\n{lines}\r\n".encode())
+    stream.sendall(f"GET {endpoint.path}/ws?leader_lost=reply HTTP/1.1\r\n{lines}\r\n".encode())
     with http.client.HTTPResponse(stream) as response:
         # A larger buffer could take frames that follow the headers.
         response.fp.close()
@@ -162,7 +166,7 @@ class WebSocket:
     def _control(self, opcode: int, payload: bytearray) -> None:
         if opcode == _CLOSE:
             code, reason = int.from_bytes(payload[:2], "big"), payload[2:].decode(errors="replace")
-            kind = {1009: TooLargeError, 4430: RefusedError}.get(code, ConnectionError)
+            kind = {1009: TooLargeError, 4430: RefusedError, 4503: NoLeaderError}.get(code, ConnectionError)
             raise kind(f"the server has closed the connection: {code} {reason}".rstrip())
         if opcode == _PING and len(self.unsent) < self._message_bytes_max:
             self.send(bytes(payload), _PONG)

@@ -32,6 +32,8 @@ class Gap:
 
     @staticmethod
     def _read(event: Fields) -> "Gap":
+        if event.get("unknown"):
+            return Gap("disconnected")
         if "dropped" in event:
             return Gap("dropped", event["dropped"])
         return Gap(event.get("reason", "removed"), event["to"] - event["from"] + 1 if "to" in event else None)

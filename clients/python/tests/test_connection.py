@@ -44,6 +44,17 @@ class CallTest(ClientTest):
         self.distant.close()
         self.assertEqual((states.count("reconnecting"), states[-1]), (4, "closed"))
 
+    def test_write_that_the_member_could_not_repeat_is_not_repeated(self) -> None:
+        self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"LEADER_LOST")
+        with self.fails(IndeterminateError, "LEADER_LOST"):
+            self.distant.queues.publish(self.name, "a")
+
+    def test_member_without_a_leader_is_left_for_the_next_address(self) -> None:
+        self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"NO_LEADER")
+        client = self.closing(Synap([self.proxy.url, self.server.url], timeout=LIMIT, backoff=BACKOFF))
+        with self.fails(RejectedError, "QUEUE_NOT_FOUND"):
+            client.queues.publish(self.name, "a")
+
     def test_command_without_a_session_has_an_unknown_outcome(self) -> None:
         messages = self.client.pubsub.subscribe(self.name)
         self.proxy.cut_at = b"request_id"

@@ -177,6 +177,10 @@ export class Calls implements LinkUser {
       return call.finish(undefined, answer.payload);
     }
     const error = errorOf(answer);
+    if (error.code === 'LEADER_LOST' && call.number && this.#link.settings.transport !== 'http') {
+      // The server has repeated what it could. This write would be executed after later ones.
+      return this.#fail(call, error.code, error.message);
+    }
     if (/^(LEADER_LOST|CONNECTION_LOST)$/.test(error.code)) {
       this.#interrupted(call, error);
     } else if (PASSING.test(error.code) || (call.doubt && error.retryIsSafe)) {

@@ -1,7 +1,7 @@
 import { SynapError, invalid, messageOf, unanswered } from './errors.js';
 import { jsonText } from './fields.js';
 import { parseJson, toBase64, utf8 } from './json.js';
-import { type Answer, type Channel, isReplica } from './link.js';
+import { type Answer, type Channel, takesNoWrites } from './link.js';
 import { type CallOptions, type Settings, timeoutOf, tokenOf } from './options.js';
 
 export type QueryValue = string | number | bigint | boolean | null | undefined;
@@ -75,7 +75,7 @@ export function httpChannel(settings: Settings): Channel {
       void request(settings, 'POST', '/api/v1/command', options, bodyOf)
         .then((answer) => (Object.hasOwn(Object(answer), 'success') ? (answer as Answer) : NO_ANSWER), refusalOf)
         .then((answer) => {
-          if (!isReplica(settings, answer)) return onAnswer(answer);
+          if (!takesNoWrites(settings, answer)) return onAnswer(answer);
           settings.servers.failed(server);
           onAnswer({ ...answer, code: 'NOT_CONNECTED' });
         });

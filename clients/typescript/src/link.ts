@@ -49,9 +49,9 @@ export function errorOf(answer: Pick<Answer, 'code' | 'error'>): SynapError {
   return new SynapError(answer.code, answer.error);
 }
 
-/** Another address can be the primary, if this one is a replica. */
-export function isReplica({ servers }: Settings, answer: Answer): boolean {
-  return answer.code === 'READ_ONLY' && servers.all.length > 1;
+/** Another address can be better, if this one is a replica or has no leader. */
+export function takesNoWrites({ servers }: Settings, answer: Answer): boolean {
+  return (answer.code === 'READ_ONLY' || answer.code === 'NO_LEADER') && servers.all.length > 1;
 }
 
 const warned = new Set<string>();
@@ -135,7 +135,7 @@ export class Link implements Channel {
     this.#server = servers.current;
     let socket: WebSocket;
     try {
-      socket = new Socket(`${this.#server.replace(/^http/, 'ws')}/ws`, 'synap.v1.json') as WebSocket;
+      socket = new Socket(`${this.#server.replace(/^http/, 'ws')}/ws?leader_lost=reply`, 'synap.v1.json') as WebSocket;
     } catch (cause) {
       return this.stop('idle', new SynapError('NOT_CONNECTED', messageOf(cause), { cause }));
     }
@@ -214,7 +214,7 @@ export class Link implements Channel {
   /** The server refuses commands from the moment when a token expires, and closes the connection only later. */
   #needsOtherConnection(answer: Answer): boolean {
     const expired = answer.code === 'UNAUTHENTICATED' && this.#renewsToken;
-    return this.state === 'connected' && (expired || isReplica(this.settings, answer));
+    return this.state === 'connected' && (expired || takesNoWrites(this.settings, answer));
   }
 
   #lose(reason: string, closeCode?: number): void {

@@ -181,7 +181,8 @@ export class Live implements Subscription {
     const repeated = message.type === 'change' && message.cursor === undefined && this.#skip-- > 0;
     if (typeof message.cursor === 'string') this.#advance(message.cursor, message.room);
     else if (message.type === 'change' && !repeated) this.#afterCursor++;
-    if (message.type === 'gap') this.#gap(message.dropped === undefined ? 'removed' : 'dropped');
+    if (message.type === 'gap' && message.unknown) this.#gap('disconnected');
+    else if (message.type === 'gap') this.#gap(message.dropped === undefined ? 'removed' : 'dropped');
     const counted = !/^(gap|deleted|presence)$/.test(message.type);
     if (counted) this.#unhandled++;
     this.#enqueue(async () => {

@@ -49,6 +49,20 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     expect(broken.accepted).toBeGreaterThan(0);
   });
 
+  test('a member without a leader is left for the next address', async () => {
+    const member = await startProxy(inject('url'));
+    member.renameError('QUEUE_NOT_FOUND', 'NO_LEADER');
+    const { queues } = client({ transport, url: [member.url, inject('url')] });
+    expect((await failure(queues.publish(name(), 1))).code).toBe('QUEUE_NOT_FOUND');
+  });
+
+  test.runIf(transport === 'websocket')('a write that the member could not repeat is not repeated', async () => {
+    const [synap, proxy] = await proxied({ transport });
+    proxy.renameError('QUEUE_NOT_FOUND', 'LEADER_LOST');
+    expect(await failure(synap.queues.publish(name(), 1))).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
+    expect(proxy.accepted).toBe(1);
+  });
+
   test('a replica is left for the next address', async () => {
     const replica = await startProxy(inject('url'));
     replica.renameError('QUEUE_NOT_FOUND', 'READ_ONLY');

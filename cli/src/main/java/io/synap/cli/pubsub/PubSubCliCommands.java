@@ -9,6 +9,7 @@ import io.synap.cli.command.CliCommandGroup;
 import io.synap.cli.command.CliParameter;
 import io.synap.cli.output.AnsiStyle;
 import io.synap.cli.output.CliEventLineBuilder;
+import io.synap.client.wire.Value;
 import io.synap.client.wire.WireEvent;
 
 /** The commands on channels. Stateless. */
@@ -70,7 +71,9 @@ public final class PubSubCliCommands {
         return event.type().equals("gap")
                 ? new CliEventLineBuilder(style)
                         .kind("gap")
-                        .detail("dropped", event.get("dropped"))
+                        .detail(
+                                "dropped",
+                                event.get("dropped").integer() == 0 ? new Value.Text("unknown") : event.get("dropped"))
                         .toString()
                 : new CliEventLineBuilder(style)
                         .time(event.get("timestamp"))

@@ -23,7 +23,11 @@ final class PubSubEventDecoder<T> implements ItemReader<PubSubItem<T>> {
     public Optional<PubSubItem<T>> item(WireEvent event) {
         return switch (event.type()) {
             case "message" -> Optional.of(message(event));
-            case "gap" -> Optional.of(new PubSubItem.Gap<>(event.get("dropped").integer()));
+            case "gap" -> {
+                // The server cannot count what a failover has lost.
+                long dropped = event.get("dropped").integer();
+                yield Optional.of(dropped == 0 ? new PubSubItem.Reconnected<>() : new PubSubItem.Gap<>(dropped));
+            }
             default -> Optional.empty();
         };
     }

@@ -15,6 +15,6 @@ public sealed interface PubSubItem<T> {
      */
     record Gap<T>(long dropped) implements PubSubItem<T> {}
 
-    /** The connection was lost and is open again. Messages published in between are missing. */
+    /** The connection, or that of its server to the leader, was lost and is open again. Messages published in between are missing. */
     record Reconnected<T>() implements PubSubItem<T> {}
 }

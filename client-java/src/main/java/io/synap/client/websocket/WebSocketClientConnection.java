@@ -139,7 +139,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void failure(long id, SynapClientException reason) {
-        if (reason.code().equals(ErrorCode.READ_ONLY.name()) && owner.hasAlternative()) {
+        if ((reason.is(ErrorCode.READ_ONLY) || reason.is(ErrorCode.NO_LEADER)) && owner.hasAlternative()) {
             refusesWrites = true;
             if (inFlight.isRepeatable(id)) {
                 // It stays in flight, so it is sent to the next server.

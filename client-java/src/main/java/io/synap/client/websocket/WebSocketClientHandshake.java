@@ -37,10 +37,15 @@ final class WebSocketClientHandshake {
         byte[] bytes = new byte[KEY_BYTES];
         random.nextBytes(bytes);
         String key = Base64.getEncoder().encodeToString(bytes);
-        String request = "GET " + endpoint.getRawPath() + " HTTP/1.1\r\nHost: " + endpoint.getRawAuthority()
-                + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: "
-                + key + "\r\nSec-WebSocket-Protocol: " + SUBPROTOCOL
-                + (authorization.isEmpty() ? "" : "\r\nAuthorization: " + authorization) + "\r\n\r\n";
+        String request =
+                "GET " + endpoint.getRawPath() + "?leader_lost=reply HTTP/1.1\r\nHost: " + endpoint.getRawAuthority()
+                        + "\r\n"
+                        + "Upgrade: websocket\r\n"
+                        + "Connection: Upgrade\r\n"
+                        + "Sec-WebSocket-Version: 13\r\n"
+                        + "Sec-WebSocket-Key: "
+                        + key + "\r\nSec-WebSocket-Protocol: " + SUBPROTOCOL
+                        + (authorization.isEmpty() ? "" : "\r\nAuthorization: " + authorization) + "\r\n\r\n";
         out.write(request.getBytes(StandardCharsets.UTF_8));
         String head = in.head(HEAD_BYTES_MAX);
         while (INTERIM.matcher(head).lookingAt()) {

@@ -28,6 +28,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private static final long LEAVE_MILLIS_MAX = 500;
     private static final int NORMAL_CLOSURE = 1000;
 
+    /** The close code of a member that is cut off from its cluster. */
+    private static final int NO_LEADER = 4503;
+
     private final WebSocketOptions options;
     private final List<CallObserver> observers;
     private final WebSocketDialer dialer;
@@ -133,7 +136,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         }
     }
 
-    /** Connects, and serves the connection until it ends; false if it could not be opened. */
+    /** Connects, and serves the connection until it ends; false if it could not be opened, or another server is better. */
     private boolean serve(URI endpoint) {
         WebSocketClientConnection connection;
         try {
@@ -171,7 +174,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             reason = sentence(unexpected);
         } finally {
             if (connection.refusesWrites()) {
-                LOG.log(System.Logger.Level.DEBUG, "{0} is a replica, so the next endpoint is tried", endpoint);
+                LOG.log(System.Logger.Level.DEBUG, "{0} takes no writes, so the next endpoint is tried", endpoint);
             } else {
                 logLost("connection to " + endpoint + " lost: " + reason);
             }
@@ -179,7 +182,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             outbound.lost(connection, code, endpoint + ": " + reason);
             observers.forEach(each -> each.disconnected(endpoint));
         }
-        return true;
+        return !connection.refusesWrites() && code != NO_LEADER;
     }
 
     /** Logs one warning. Further failures until the next connection are logged at debug level. */

@@ -73,6 +73,21 @@ final class LostConnectionTest {
     }
 
     @Test
+    void aMemberWithoutALeaderIsLeftForTheNextEndpoint() throws Exception {
+        Script cutOff = wire -> {
+            wire.fail(wire.performHandshake().next().id(), "NO_LEADER");
+            wire.ignoreAll();
+        };
+        try (ScriptedServer first = new ScriptedServer(cutOff);
+                ScriptedServer second = new ScriptedServer(WELL);
+                WebSocketTransport client = new WebSocketTransport(
+                        TransportFixtures.options(List.of(first.uri(), second.uri()), 16, Duration.ofSeconds(60)),
+                        TransportFixtures.DEADLINE)) {
+            assertThat(result(call(client, TransportFixtures.WRITE))).isEqualTo("done");
+        }
+    }
+
+    @Test
     void theConnectionIsReset() throws Exception {
         endsAndIsMadeAgain(ScriptedServerConnection::reset);
     }
