@@ -86,20 +86,22 @@ final class DemoCommand implements Callable<Integer> {
         private static void printGuide(LocalClusterSupervisor cluster) {
             String failover = cluster.members().size() == 1
                     ? "To watch a failover, start the demo with --cluster."
-                    : cluster.failoverHint() + "\n  That is the leader. It restarts after " + RESTART_DELAY.toSeconds()
-                            + " s and rejoins.";
-            System.out.printf("""
+                    : cluster.failoverHint() + "\n  That process is the leader. It restarts after "
+                            + RESTART_DELAY.toSeconds() + " s and rejoins.";
+            // Only the leader's overview has the throughput. The other links must survive its failure.
+            System.out.printf(
+                    """
 
-                Console: http://%1$s
+                    Console: http://%3$s
 
-                To redrive a dead letter, open http://%1$s/#/queues?name=emails&tab=dead
-                  Click a message, then Redrive.
-                To find the incident, open http://%1$s/#/logs?name=shop&tab=anomalies
-                To follow the orders, open http://%1$s/#/rooms?name=orders
-                %2$s
+                    To redrive a dead letter, open http://%1$s/#/queues?name=emails&tab=dead
+                      Click a message's id, then Redrive.
+                    To find the incident, open http://%1$s/#/logs?name=shop&tab=anomalies
+                    To follow the orders, open http://%1$s/#/rooms?name=orders
+                    %2$s
 
-                ready (Ctrl-C stops the demo and deletes its data)
-                """, cluster.follower().http(), failover);
+                    ready (Ctrl-C stops the demo and deletes its data)
+                    """, cluster.follower().http(), failover, cluster.leader().http());
         }
 
         @Override

@@ -182,6 +182,13 @@ final class LocalClusterSupervisor {
         }
     }
 
+    synchronized MemberSpec leader() {
+        return members.stream()
+                .filter(each -> each.name().equals(leader))
+                .findAny()
+                .orElseThrow();
+    }
+
     /** A member that survives the loss of the leader, or the only member. */
     synchronized MemberSpec follower() {
         return members.getFirst().name().equals(leader) ? members.getLast() : members.getFirst();

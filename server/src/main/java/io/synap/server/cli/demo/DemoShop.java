@@ -69,7 +69,7 @@ public final class DemoShop {
             setUp();
             loadHistory();
             tick();
-            api.post(PROJECT + "/analyses", JsonObject.of("name", "Payment incident", "wait", true));
+            api.post(PROJECT + "/analyses", JsonObject.of("name", "Payment incident"));
             onLoaded.run();
             while (true) {
                 Thread.sleep(1000 - clock.millis() % 1000);
@@ -167,9 +167,7 @@ public final class DemoShop {
             api.send("GET", "/kv/product:" + random.nextInt(DemoOrder.PRODUCTS.size()), "");
         }
         api.send("PUT", "/kv/cart:" + order.customer(), JsonObject.of("value", order.json(), "ttl", 300));
-        api.post(
-                "/sorted-sets/bestsellers/members/" + DemoOrder.PRODUCTS.get(order.product()) + "/incr",
-                JsonObject.of("increment", 1));
+        api.post("/kv/sold:" + DemoOrder.PRODUCTS.get(order.product()) + "/incr", JsonObject.of("amount", 1));
     }
 
     private void publishEvents(DemoOrder order) throws IOException, InterruptedException {
@@ -231,7 +229,6 @@ public final class DemoShop {
             redis.call("CLIENT", "SETNAME", "back-office");
             redis.call("INFO", "everything");
             redis.call("KEYS", "cart:*");
-            redis.call("ZREVRANGE", "bestsellers", 0, -1, "WITHSCORES");
         }
     }
 }
