@@ -219,4 +219,8 @@ test('a trace has a request with what it has caused, and each step opens its own
     await page.getByRole('link', { name: correlation_id }).click();
   }
   await shows(page.getByRole('main'), '6 steps');
+
+  await page.goto('/#/trace');
+  await page.getByRole('table', { name: 'Recent requests' }).getByRole('link', { name: correlation_id }).click();
+  await shows(page.getByRole('main'), '6 steps');
 });

@@ -16,7 +16,7 @@
     { title: 'Role', text: ({ role }) => (role === 'voter' ? 'follower' : role), width: 6 },
     { title: 'State', cell: answers, width: 8 },
     { title: 'Lag (entries)', text: ({ behind }) => count(behind), width: 9, numeric: true },
-    { title: 'Version', text: ({ version }) => version ?? '–', width: 7 },
+    { title: 'Version', text: ({ version }) => version ?? '–', width: 9 },
     { title: 'Actions', cell: actions, width: 11 },
   ];
 

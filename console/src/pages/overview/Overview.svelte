@@ -15,7 +15,7 @@
     const role = metrics.samples('replication_role').find(({ value }) => value > 0)?.labels.role ?? 'primary';
     const fact = { name: 'Role', value: role, href: link('cluster') };
     if (metrics.samples('cluster_leader_known').length > 0) {
-      return { ...fact, value: { primary: 'leader', replica: 'member' }[role] ?? role, note: 'of a cluster' };
+      return { ...fact, value: { primary: 'leader', replica: 'follower' }[role] ?? role, note: 'of a cluster' };
     }
     return role === 'primary'
       ? { ...fact, note: plural(metrics.sum('replication_connected_replicas'), 'replica') }
@@ -41,7 +41,7 @@
         note: memoryMax > 0 ? `of ${bytes(memoryMax)}` : 'without a limit',
       },
       {
-        name: 'Write-ahead log',
+        name: 'WAL size',
         value: bytes(metrics.sum('log_bytes')),
         note: snapshot > 0 ? `snapshot ${duration(Math.max(0, Date.now() - 1000 * snapshot))} ago` : 'no snapshot yet',
       },
@@ -71,6 +71,9 @@
     {#if alerts.length > ALERTS_SHOWN_MAX}<p>And {plural(alerts.length - ALERTS_SHOWN_MAX, 'further alert')}.</p>{/if}
   </section>
   <Facts tiles facts={facts(metrics)} />
+  {#if role(metrics).value === 'follower'}
+    <p class="muted">A follower forwards commands to the leader, whose overview has their throughput and latency.</p>
+  {/if}
   <div class="columns">
     {#each charts as { title, lines, format, history } (title)}
       <Chart {title} {lines} {format} columns={history.columns} />

@@ -44,7 +44,7 @@ export const charts = [
     HTTP: (metrics) => metrics.sum('http_connections'),
     'Redis protocol': (metrics) => metrics.sum('resp_connections'),
     WebSocket: (metrics) => metrics.sum('websocket_connections_active'),
-    'event streams': (metrics) => metrics.sum('sse_connections_active'),
+    SSE: (metrics) => metrics.sum('sse_connections_active'),
   }),
   chart('Fsync latency', duration, {
     median: (metrics) => 1000 * metrics.quantile(0.5, 'log_fsync_duration_seconds'),

@@ -30,7 +30,9 @@
 <Problem error={rooms.error} />
 <Table
   label="Rooms"
-  rows={rooms.value?.rows.toSorted((a, b) => a.room.localeCompare(b.room, 'en', { numeric: true }))}
+  rows={rooms.value?.rows.toSorted(
+    (a, b) => Number(!!a.internal) - Number(!!b.internal) || a.room.localeCompare(b.room, 'en', { numeric: true }),
+  )}
   {columns}
   key={({ room }) => room}
   empty={prefix ? 'No room starts with this text.' : 'A room is a list of events. Create one, and publish to it.'}
