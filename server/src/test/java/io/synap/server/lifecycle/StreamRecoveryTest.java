@@ -39,10 +39,12 @@ class StreamRecoveryTest {
             client.call("XGROUP", "CREATE", "room", "workers", "0");
             client.call("XREADGROUP", "GROUP", "workers", "a", "COUNT", "20", "STREAMS", "room", ">");
             client.call("XACK", "room", "workers", "7-3", "7-5");
+            client.call("XDEL", "room", "7-15");
             if (snapshot) {
                 assertThat(client.call("SAVE")).isEqualTo("OK");
             }
             client.call("XREADGROUP", "GROUP", "workers", "b", "COUNT", "5", "STREAMS", "room", ">");
+            client.call("XREADGROUP", "GROUP", "workers", "b", "COUNT", "2", "NOACK", "STREAMS", "room", ">");
             client.call("XDEL", "room", "7-100");
             client.call("XTRIM", "room", "MAXLEN", "490");
             client.call("XADD", "gone", "*", "a", "b");

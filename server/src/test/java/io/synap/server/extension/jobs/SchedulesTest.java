@@ -272,4 +272,21 @@ class SchedulesTest {
             });
         }
     }
+
+    @Test
+    void savingAScheduleKeepsItsTicksUntilItsExpressionChanges() {
+        create("'cron':'* * * * * *'");
+        assertThat(jobs.post("/schedules", "{'id':'%1$s','type':'%1$s','cron':'@daily'}".formatted(jobs.type))
+                        .code())
+                .isEqualTo("SCHEDULE_EXISTS");
+        for (int i = 0; i < 4; i++) {
+            SERVER.send("PUT", "/api/v1/jobs" + schedule, "{\"cron\":\"* * * * * *\",\"payload\":" + i + "}")
+                    .ok();
+            pass(Duration.ofMillis(500));
+        }
+        SERVER.send("PUT", "/api/v1/jobs" + schedule, "{\"cron\":\"0 0 29 2 *\"}")
+                .ok();
+        pass(Duration.ofSeconds(2));
+        assertThat(jobs.ids()).isEqualTo(ticks(1, 2));
+    }
 }

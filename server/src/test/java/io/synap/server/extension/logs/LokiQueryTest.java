@@ -395,4 +395,32 @@ class LokiQueryTest {
                 .startsWith("404")
                 .contains("'absent'");
     }
+
+    @Test
+    void linesWithOneTimestampKeepTheOrderOfTheirPush() {
+        LokiFixture project = new LokiFixture();
+        project.push(
+                Map.of("app", "till"),
+                List.of(project.entry(0, "paid b"), project.entry(0, "paid c"), project.entry(0, "paid a")));
+        project.await(3);
+
+        assertThat(lines(project, "query", TILL, "direction", "forward")).containsExactly("paid b", "paid c", "paid a");
+        assertThat(lines(project, "query", TILL + " |= `paid`", "direction", "backward"))
+                .containsExactly("paid a", "paid c", "paid b");
+    }
+
+    @Test
+    void unpackSanitizesNamesAndAnExtractedObjectStaysJson() {
+        LokiFixture project = new LokiFixture();
+        project.push(
+                Map.of("app", "till"),
+                List.of(
+                        project.entry(0, "{'a-b.c':'1','_entry':'inner'}".replace('\'', '"')),
+                        project.entry(1, "{'o':{'q':'a \\'b\\''}}".replace('\'', '"'))));
+        project.await(2);
+
+        assertThat(lines(project, "query", TILL + " | unpack | a_b_c=`1`")).containsExactly("inner");
+        assertThat(lines(project, "query", TILL + " | json o=`o` | line_format `{{.o}}` | json | q=`a \"b\"`"))
+                .hasSize(1);
+    }
 }

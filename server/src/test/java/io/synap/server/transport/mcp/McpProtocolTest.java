@@ -199,4 +199,27 @@ final class McpProtocolTest {
                 .containsPattern("synap_mcp_tool_calls_total\\{status=\"error\",tool=\"room_get_event\"} [1-9]")
                 .containsPattern("synap_mcp_tool_tokens_total\\{tier=\"full\",tool=\"room_get_event\"} [1-9]");
     }
+
+    @Test
+    void progressTokensNullArgumentsAndPlainAcceptHeadersAreAccepted() {
+        for (String accept : List.of("application/json", "*/*")) {
+            assertThat(outcome(message("tools/list", "'_meta':{'progressToken':1}"), "accept", accept))
+                    .isEqualTo("200 ok");
+        }
+        assertThat(MCP.post(message("tools/call", "'name':'queue_list','arguments':{'limit':null}"))
+                        .join()
+                        .text())
+                .contains("\"isError\":false");
+    }
+
+    @Test
+    void everyArraySchemaHasItems() {
+        assertThat(MCP.ask("tools/list", Map.of())
+                        .at("/result/tools")
+                        .valueStream()
+                        .flatMap(tool -> tool.at("/inputSchema/properties").valueStream()))
+                .filteredOn(schema -> schema.path("type").asText().equals("array"))
+                .isNotEmpty()
+                .allMatch(schema -> schema.has("items"));
+    }
 }

@@ -162,4 +162,15 @@ class FilePatternMinerTest {
         }
         assertThat(column(bytes, 2)).hasSize(lineFeeds);
     }
+
+    @Test
+    void aMessageKeepsItsPatternAfterSimilarOnes() throws IOException {
+        var ids = column("user ann left\nuser bob left\nuser ann came\nuser ann left\n".getBytes(UTF_8), 1);
+        assertThat(ids.get(3)).isEqualTo(ids.get(0)).isNotEqualTo(ids.get(2));
+    }
+
+@Test
+void aSuccessAndASimilarErrorHaveTwoPatterns() throws IOException {
+assertThat(templates("INFO backup of volume 1 succeeded\nERROR backup of volume 2 failed\n")).hasSize(2).doesNotHaveDuplicates();
+}
 }
