@@ -311,12 +311,16 @@ class JobsTest {
         assertThat(jobs.get("").findValuesAsText("type")).doesNotContain("t");
     }
 
-@Test
-void aRunWithTheKeyOfADeadJobShowsThatJob() {
-JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
-String id = jobs.run("{'key':'once'}");
-jobs.receive();
-jobs.await(id, "dead");
-assertThat(jobs.post("/" + jobs.type + "/run", "{'key':'once'}").ok().path("status").asText()).isEqualTo("dead");
-}
+    @Test
+    void aRunWithTheKeyOfADeadJobShowsThatJob() {
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
+        String id = jobs.run("{'key':'once'}");
+        jobs.receive();
+        jobs.await(id, "dead");
+        assertThat(jobs.post("/" + jobs.type + "/run", "{'key':'once'}")
+                        .ok()
+                        .path("status")
+                        .asText())
+                .isEqualTo("dead");
+    }
 }

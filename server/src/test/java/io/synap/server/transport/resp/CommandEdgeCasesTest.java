@@ -6,25 +6,30 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.nio.file.Path;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Commands on deleted events, expired keys and extreme numbers. */
 @Timeout(120)
 final class CommandEdgeCasesTest {
     @SuppressWarnings("NullAway.Init") // Set before all tests.
-private static LogServerFixture server;
+    private static LogServerFixture server;
 
-@BeforeAll
-static void start(@TempDir Path folder) {
-server = LogServerFixture.start("resp.enabled=true", "resp.port=0", "persistence.enabled=true", "persistence.dir=" + folder, "persistence.segment_bytes=1mb");
-}
+    @BeforeAll
+    static void start(@TempDir Path folder) {
+        server = LogServerFixture.start(
+                "resp.enabled=true",
+                "resp.port=0",
+                "persistence.enabled=true",
+                "persistence.dir=" + folder,
+                "persistence.segment_bytes=1mb");
+    }
 
     @AfterAll
     static void stop() {

@@ -169,8 +169,10 @@ class FilePatternMinerTest {
         assertThat(ids.get(3)).isEqualTo(ids.get(0)).isNotEqualTo(ids.get(2));
     }
 
-@Test
-void aSuccessAndASimilarErrorHaveTwoPatterns() throws IOException {
-assertThat(templates("INFO backup of volume 1 succeeded\nERROR backup of volume 2 failed\n")).hasSize(2).doesNotHaveDuplicates();
-}
+    @Test
+    void aSuccessAndASimilarErrorHaveTwoPatterns() throws IOException {
+        assertThat(templates("INFO backup of volume 1 succeeded\nERROR backup of volume 2 failed\n"))
+                .hasSize(2)
+                .doesNotHaveDuplicates();
+    }
 }
