@@ -36,7 +36,10 @@ final class BenchOutputOptions {
             description = "Write each suite in all these formats, and index.html with all suites in the folder.")
     private @Nullable Path out;
 
-    @Option(names = "--docs", paramLabel = "FOLDER", description = "Write the pages benchmarks*.md of the manual.")
+    @Option(
+            names = "--docs",
+            paramLabel = "FOLDER",
+            description = "Update the measured rows in the pages benchmarks*.md of a folder such as docs/benchmarks.")
     private @Nullable Path docs;
 
     /** picocli sets the fields. */

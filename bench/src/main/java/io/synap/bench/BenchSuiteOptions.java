@@ -10,6 +10,7 @@ import io.synap.bench.suite.BenchSuiteRunner;
 import io.synap.bench.suite.SuitePlan;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,12 @@ final class BenchSuiteOptions {
             names = {"--alone", "--no-redis"},
             description = "Measure only Synap, as --peers none.")
     private boolean alone;
+
+    @Option(
+            names = "--against-home",
+            paramLabel = "FOLDER",
+            description = "For cluster.set: another built checkout or unpacked package of Synap to compare with.")
+    private @Nullable Path baseline;
 
     @Option(
             names = "--rows",
@@ -99,7 +106,9 @@ final class BenchSuiteOptions {
     int measure(List<BenchSuiteRegistry.Entry> suites, BenchmarkOptions common)
             throws IOException, InterruptedException {
         BenchRunSettings request = request(common);
-        CompetitorSelection chosen = peers();
+        CompetitorSelection chosen = baseline == null
+                ? peers()
+                : peers().withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
         if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
             throw refusal("--port works only with the suite kv");
         }

@@ -52,6 +52,12 @@ final class BenchmarkOptions {
                     "The folder for the servers' data; the fsync rows measure its disk (default: ${DEFAULT-VALUE}).")
     private Path workFolder;
 
+    @Option(
+            names = "--home",
+            paramLabel = "FOLDER",
+            description = "The checkout or unpacked package to measure (default: this checkout).")
+    private @Nullable Path build;
+
     @Mixin
     private final BenchOutputOptions outputs = new BenchOutputOptions();
 
@@ -114,7 +120,20 @@ final class BenchmarkOptions {
         return new SynapClusterLauncher(children, home(), settings, members);
     }
 
+    List<String> settings() {
+        return settings;
+    }
+
+    Path launcherFolder(String option, Path folder) {
+        return SynapHome.in(folder)
+                .orElseThrow(() -> new ParameterException(
+                        spec.commandLine(), option + ": " + folder + " has neither synap nor bin/synap"));
+    }
+
     private Path home() {
+        if (build != null) {
+            return launcherFolder("--home", build);
+        }
         return SynapHome.find()
                 .orElseThrow(() -> new ParameterException(
                         spec.commandLine(), "the synap launcher was not found: set SYNAP_HOME to its folder"));

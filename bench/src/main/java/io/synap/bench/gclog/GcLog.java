@@ -1,7 +1,9 @@
 package io.synap.bench.gclog;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,6 +17,7 @@ import java.util.regex.Pattern;
  */
 public record GcLog(
         List<Double> pauses,
+        Map<String, List<Double>> pausesByCause,
         List<Double> safepoints,
         OptionalLong usedBytes,
         OptionalLong committedBytes,
@@ -23,6 +26,8 @@ public record GcLog(
     /** {@code Pause Young (Normal) (G1 Evacuation Pause) 15M->3M(64M) 13.194ms}; Z's have no sizes. */
     private static final Pattern PAUSE =
             Pattern.compile(".*\\bPause .*?(?:(\\d+)([KMG])->(\\d+)([KMG])\\((\\d+)([KMG])\\) )?([0-9.]+)ms");
+
+    private static final Pattern CAUSE = Pattern.compile(".*?\\bPause (.*?) \\d.*");
 
     private static final Pattern Z_COLLECTION =
             Pattern.compile(".*\\bCollection \\(.*\\) \\d+[KMG]\\(\\d+%\\)->(\\d+)([KMG])\\(\\d+%\\) .*");
@@ -46,6 +51,7 @@ public record GcLog(
     /** Mutable; confined to one parser call. */
     private static final class Builder {
         private final List<Double> pauses = new ArrayList<>();
+        private final Map<String, List<Double>> byCause = new HashMap<>();
         private final List<Double> safepoints = new ArrayList<>();
         private OptionalLong used = OptionalLong.empty();
         private OptionalLong committed = OptionalLong.empty();
@@ -68,6 +74,8 @@ public record GcLog(
                 return false;
             }
             pauses.add(Double.parseDouble(pause.group(7)));
+            byCause.computeIfAbsent(CAUSE.matcher(line).replaceFirst("$1"), _ -> new ArrayList<>())
+                    .add(pauses.getLast());
             if (pause.group(3) != null) {
                 used = size(pause, 3);
                 committed = size(pause, 5);
@@ -133,7 +141,7 @@ public record GcLog(
             if (serialCommitted > 0) {
                 keep(OptionalLong.of(serialUsed), OptionalLong.of(serialCommitted));
             }
-            return new GcLog(List.copyOf(pauses), List.copyOf(safepoints), used, committed, max);
+            return new GcLog(List.copyOf(pauses), Map.copyOf(byCause), List.copyOf(safepoints), used, committed, max);
         }
     }
 }

@@ -76,7 +76,7 @@ public final class BenchSampleCollector {
             }
         }
         if (redis && (metrics.isEmpty() || byServer.containsKey(RedisLauncher.NAME))) {
-            metrics.addFirst(metric(id, id, "Redis", series(RedisLauncher.NAME)));
+            metrics.add(metric(id, id, "Redis", series(RedisLauncher.NAME)));
         }
         return metrics.isEmpty() ? List.of(metric(id, id, "", BenchSamples.NONE)) : metrics;
     }

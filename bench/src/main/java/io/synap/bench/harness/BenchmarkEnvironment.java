@@ -220,10 +220,31 @@ public final class BenchmarkEnvironment {
                 .getFirst();
     }
 
-    /** Starts the servers that {@link #server} returns. */
+    /** The targets that can sync as a row requires. A note names the others. */
+    public <C> List<BenchmarkTarget<C>> withFsyncPolicy(List<BenchmarkTarget<C>> targets)
+            throws IOException, InterruptedException {
+        List<BenchmarkTarget<C>> comparable = new ArrayList<>();
+        for (BenchmarkTarget<C> target : targetTurns(0, targets)) {
+            if (target.source().hasFsyncPolicy()) {
+                comparable.add(target);
+            } else {
+                note("%s is left out: this version has no fsync setting", target.name());
+            }
+        }
+        return comparable;
+    }
+
+    /** Starts the servers that {@link #server} returns, unless they run already. */
     public <C> void startTargets(List<BenchmarkTarget<C>> targets, BenchPersistenceMode persistence)
             throws IOException, InterruptedException {
-        start(targets.stream().map(BenchmarkTarget::source).distinct().toList(), persistence);
+        start(
+                targets.stream()
+                        .map(BenchmarkTarget::source)
+                        .distinct()
+                        .filter(source ->
+                                started.stream().noneMatch(each -> each.source().equals(source)))
+                        .toList(),
+                persistence);
     }
 
     public BenchServer server(BenchmarkTarget<?> target) {

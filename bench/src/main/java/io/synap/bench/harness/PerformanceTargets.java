@@ -3,7 +3,7 @@ package io.synap.bench.harness;
 import io.synap.bench.report.PerformanceTarget;
 import java.util.Map;
 
-/** The targets of all metrics. Thread-safe, no state. */
+/** The targets of all metrics, which only the terminal and the JSON show. Thread-safe, no state. */
 final class PerformanceTargets {
     private static final Map<String, PerformanceTarget> TARGETS = Map.ofEntries(
             ratio("p64.set.p64.throughput", 4),
@@ -32,8 +32,7 @@ final class PerformanceTargets {
             ratio("restart.loaded", 1.0),
             own("restart.empty", 1500),
             own("snapshot.stretch.p999", 3),
-            ratio("queue.everysec.rabbitmq-quorum.throughput", 5),
-            ratio("queue.everysec.rabbitmq-classic.throughput", 2),
+            ratio("queue.durable.rabbitmq-quorum.throughput", 5),
             ratio("queue.always.rabbitmq-quorum.throughput", 3),
             own("queue.memory.bytes", 180),
             own("queue.depth.publish.ratio", 0.8),
@@ -66,9 +65,18 @@ final class PerformanceTargets {
             own("logs.export.csv.throughput", 50),
             own("logs.export.json.throughput", 50),
             own("logs.export.heap", 1.5),
-            ratio("cluster.set.etcd.throughput", 4),
+            ratio("cluster.set.etcd.throughput", 3),
+            ratio("cluster.set.baseline-build.cpu", 0.7),
+            own("cluster.set.warm-up.early", 80),
+            own("cluster.failover.killed.etcd.median", 0.8),
+            own("cluster.failover.killed.etcd.max", 2),
+            own("cluster.failover.silent.etcd.median", 1.5),
+            own("cluster.kills.disconnected", 0),
+            own("cluster.subscribers.sockets", 10),
+            own("cluster.subscribers.leader-share", 40),
+            own("cluster.idle.member.cpu", 2),
             ratio("cluster.set.confirm.etcd.p99", 1),
-            ratio("cluster.queue.rabbitmq-quorum.throughput", 3),
+            ratio("cluster.queue.rabbitmq-quorum.throughput", 3.5),
             own("cluster.keys.set.single-server.throughput", 100_000),
             ratio("cluster.keys.get.single-server.throughput", 0.8),
             ratio("cluster.keys.mixed.single-server.throughput", 0.6));

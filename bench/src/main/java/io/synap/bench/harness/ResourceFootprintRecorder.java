@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,7 @@ final class ResourceFootprintRecorder {
 
     private final ChildProcessRegistry children;
     private final Map<String, ResourceFootprint> byServer = new LinkedHashMap<>();
+    private final Map<String, Map<String, DoubleSummaryStatistics>> causesByServer = new LinkedHashMap<>();
     private final List<String> notes = new ArrayList<>();
 
     ResourceFootprintRecorder(ChildProcessRegistry children) {
@@ -50,14 +54,23 @@ final class ResourceFootprintRecorder {
     }
 
     List<String> notes() {
-        return List.copyOf(notes);
+        List<String> all = new ArrayList<>(notes);
+        causesByServer.forEach((server, causes) -> all.add(causes.entrySet().stream()
+                .map(cause -> String.format(
+                        Locale.ROOT,
+                        "%d × %s, up to %.0f ms",
+                        cause.getValue().getCount(),
+                        cause.getKey(),
+                        cause.getValue().getMax()))
+                .collect(Collectors.joining("; ", "GC pauses of " + server + " by cause: ", ""))));
+        return all;
     }
 
     private void measure(String name, BenchServer server, Path data, Path logs) {
         try {
             byServer.merge(
                     name,
-                    new ResourceFootprint(name, server.residentKibMax() * 1024, diskBytes(data), pauses(logs)),
+                    new ResourceFootprint(name, server.residentKibMax() * 1024, diskBytes(data), pauses(name, logs)),
                     ResourceFootprint::and);
         } catch (IOException | MeasurementException e) {
             notes.add("the footprint of " + name + " is not known: " + e.getMessage());
@@ -77,14 +90,19 @@ final class ResourceFootprintRecorder {
         return Long.parseLong(line.substring(0, line.indexOf('\t'))) * 1024;
     }
 
-    private static ResourceFootprint.@Nullable Pauses pauses(Path logs) throws IOException {
+    private ResourceFootprint.@Nullable Pauses pauses(String server, Path logs) throws IOException {
         List<Path> files;
         try (Stream<Path> listed = Files.list(logs)) {
             files = listed.toList();
         }
         DoubleSummaryStatistics millis = new DoubleSummaryStatistics();
         for (Path file : files) {
-            GcLog.parse(Files.readAllLines(file)).pauses().forEach(millis::accept);
+            GcLog.parse(Files.readAllLines(file)).pausesByCause().forEach((cause, pauses) -> {
+                DoubleSummaryStatistics ofCause = causesByServer
+                        .computeIfAbsent(server, _ -> new TreeMap<>())
+                        .computeIfAbsent(cause, _ -> new DoubleSummaryStatistics());
+                pauses.forEach(millis.andThen(ofCause)::accept);
+            });
         }
         return files.isEmpty()
                 ? null

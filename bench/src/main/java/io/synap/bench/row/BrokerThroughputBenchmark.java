@@ -3,6 +3,7 @@ package io.synap.bench.row;
 import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.BrokerDestination;
 import io.synap.bench.broker.BrokerLoadGenerator;
+import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.harness.BenchmarkTarget;
@@ -39,13 +40,18 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
             long preload) {
         public static final Spec QUEUE =
                 new Spec("publish, receive, ack", "msg", BenchPersistenceMode.EVERYSEC, 8, 8, 32, 0);
+        public static final Spec SYNCED_QUEUE =
+                new Spec("publish, receive, ack, fsync always", "msg", BenchPersistenceMode.ALWAYS, 8, 8, 32, 0);
+        public static final Spec BULK_APPEND =
+                new Spec("append, pipeline 512, everysec", "event", BenchPersistenceMode.EVERYSEC, 2, 0, 512, 0);
         public static final Spec SYNCED_PUBLISH =
-                new Spec("publish, always", "msg", BenchPersistenceMode.ALWAYS, 50, 0, 1, 0);
+                new Spec("publish, fsync always", "msg", BenchPersistenceMode.ALWAYS, 50, 0, 1, 0);
         public static final Spec APPEND =
                 new Spec("append, pipeline 16, everysec", "event", BenchPersistenceMode.EVERYSEC, 8, 0, 16, 0);
         public static final Spec READ =
                 new Spec("read, batches of 100", "event", BenchPersistenceMode.EVERYSEC, 0, 8, 100, 200_000);
-        public static final Spec SET = new Spec("SET, one at a time", "op", BenchPersistenceMode.EVERYSEC, 50, 0, 1, 0);
+        public static final Spec SET =
+                new Spec("quorum SET, pipeline 1", "op", BenchPersistenceMode.EVERYSEC, 50, 0, 1, 0);
     }
 
     private final Spec spec;
@@ -63,8 +69,11 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        env.startTargets(targets, spec.persistence());
-        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
+        List<BenchmarkTarget<BrokerBenchClient>> compared = env.withFsyncPolicy(targets);
+        WarmUpCurve warmUp = new WarmUpCurve();
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, compared)) {
+            // One after the other, so that Synap's warm-up is measured from its start and without other servers.
+            env.startTargets(List.of(target), spec.persistence());
             BrokerDestination destination = destination(env, target).create();
             held.put(target.name(), spec.preload());
             if (spec.preload() > 0) {
@@ -73,15 +82,22 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
                 destination.requireHeld(spec.preload());
             }
             env.say("warming %s", target.name());
-            var _ = flow(env, target, env.warmUp(target.source()));
+            if (spec.equals(Spec.SET) && target.source().equals(env.ours())) {
+                warmUp.record(
+                        env.warmUp(target.source()),
+                        window -> flow(env, target, window).cost().perSecond());
+            } else {
+                var _ = flow(env, target, env.warmUp(target.source()));
+            }
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, compared)) {
                 keep(env, target.name(), flow(env, target, env.settings().steady()));
             }
         }
+        warmUp.report(env, id + ".warm-up", throughput(env).median(env.ours().name()));
         env.note(
-                "%d publishers and %d takers; µs of the generator's CPU/%s: %s",
+                "%d publishers and %d consumers; µs of the generator's CPU/%s: %s",
                 spec.publishers(), spec.takers(), spec.item(), generator.describe("%s %.2f", generator::least));
     }
 
@@ -109,9 +125,13 @@ public final class BrokerThroughputBenchmark implements BenchmarkScenario {
         return outcome;
     }
 
+    private BenchSampleCollector throughput(BenchmarkEnvironment env) {
+        return env.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s");
+    }
+
     private void keep(BenchmarkEnvironment env, String name, BrokerLoadGenerator.Outcome outcome) {
         OperationCost cost = outcome.cost();
-        env.versusPeers(id + ".throughput", spec.title(), spec.item() + "/s").add(name, cost.perSecond());
+        throughput(env).add(name, cost.perSecond());
         env.versusPeers(id + ".cpu", spec.title(), "µs CPU/" + spec.item()).add(name, cost.serverMicros());
         generator.add(name, cost.generatorMicros());
         Histogram confirms = outcome.confirmNanos();

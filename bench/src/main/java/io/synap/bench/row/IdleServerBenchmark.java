@@ -6,6 +6,7 @@ import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.OperationCost;
+import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public record IdleServerBenchmark(String suite, boolean withPeers) implements BenchmarkScenario {
     private static final Duration SETTLE = Duration.ofSeconds(8);
+    private static final Duration CLUSTER_SETTLE = Duration.ofSeconds(60);
     private static final Duration SAMPLE_TIME = Duration.ofSeconds(4);
 
     @Override
@@ -27,22 +29,41 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
                 env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.EVERYSEC);
         String all = withPeers ? "" : ", all members";
         String one = withPeers ? "" : ", one member";
-        pause(env.settings().quick() ? Duration.ZERO : SETTLE);
+        pause(env.settings().quick() ? Duration.ZERO : withPeers ? SETTLE : CLUSTER_SETTLE);
         for (int round = 0; round < env.rounds(); round++) {
             List<CpuStopwatch> watches = new ArrayList<>();
             for (BenchServer server : servers) {
                 watches.add(new CpuStopwatch(server::cpuMicros));
             }
+            List<CpuStopwatch> members = new ArrayList<>();
+            for (BenchServer member : servers.getFirst().members()) {
+                long pid = member.pid();
+                members.add(new CpuStopwatch(() -> ProcFsReader.cpuMicros(pid)));
+            }
             pause(SAMPLE_TIME);
-            for (BenchServer server : env.turns(0, servers)) {
-                OperationCost look = watches.get(servers.indexOf(server)).per(1);
-                env.versusRedis(suite + ".idle.cpu", "without requests" + all, "% of a core")
+            if (members.size() > 1) {
+                double busiest = 0;
+                for (CpuStopwatch member : members) {
+                    busiest = Math.max(busiest, percentOfCore(member));
+                }
+                env.own(suite + ".idle.member.cpu", "idle CPU, busiest member", "% of a core")
                         .unguarded()
-                        .add(server.name(), look.serverMicros() * look.perSecond() / 1e4);
+                        .add(busiest);
+            }
+            for (BenchServer server : env.turns(0, servers)) {
+
+                env.versusRedis(suite + ".idle.cpu", "idle CPU" + all, "% of a core")
+                        .unguarded()
+                        .add(server.name(), percentOfCore(watches.get(servers.indexOf(server))));
                 env.versusRedis(suite + ".idle.resident", "resident, empty" + one, "MiB")
                         .add(server.name(), server.residentKib() / 1024.0);
             }
         }
+    }
+
+    private static double percentOfCore(CpuStopwatch watch) throws IOException {
+        OperationCost cost = watch.per(1);
+        return cost.serverMicros() * cost.perSecond() / 1e4;
     }
 
     private static void pause(Duration duration) {

@@ -2,6 +2,7 @@ package io.synap.bench.server;
 
 import io.synap.bench.load.BenchRespClient;
 import io.synap.bench.system.ChildProcess;
+import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.MeasurementException;
 import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * A server on the loopback interface: its ports, its process in /proc, and, if the benchmark started it, how to stop
@@ -22,7 +24,7 @@ public final class BenchServer implements AutoCloseable {
     private final String name;
     private final int port;
     private final int httpPort;
-    private final Optional<ChildProcess> child;
+    private Optional<ChildProcess> child;
     /** Only for servers that do not support RESP. */
     private final Optional<ReadinessHandshake> greeting;
 
@@ -72,6 +74,27 @@ public final class BenchServer implements AutoCloseable {
     BenchServer closedWith(BenchServer other) {
         others.add(other);
         return this;
+    }
+
+    /** This server, then the other processes of its cluster. */
+    public List<BenchServer> members() {
+        return Stream.concat(Stream.of(this), others.stream()).toList();
+    }
+
+    public List<BenchServer> membersExcept(BenchServer member) {
+        return members().stream().filter(other -> !other.equals(member)).toList();
+    }
+
+    /** Its own process; only if the benchmark started it. */
+    public ChildProcess process() {
+        return child.orElseThrow();
+    }
+
+    /** Starts a killed member again with its ports and its data, and waits for it. */
+    public void restart(ChildProcessRegistry children, Duration timeout) throws IOException, InterruptedException {
+        child = Optional.of(children.restart(process()));
+        pid = OptionalLong.of(process().pid());
+        awaitReady(timeout);
     }
 
     public String name() {

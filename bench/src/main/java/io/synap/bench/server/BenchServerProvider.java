@@ -1,7 +1,9 @@
 package io.synap.bench.server;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 
 /** Starts or finds a server to measure. */
@@ -27,6 +29,16 @@ public interface BenchServerProvider {
     /** The warm-up time until its speed is steady; a JIT compiler needs several seconds. */
     default Duration warmUp() {
         return Duration.ofSeconds(4);
+    }
+
+    /** False if this version ignores the fsync policy of a row, so that its throughput is not comparable. */
+    default boolean hasFsyncPolicy() throws IOException, InterruptedException {
+        return true;
+    }
+
+    /** The jars of a server that runs from a folder of them. */
+    default List<Path> jars() throws IOException {
+        return List.of();
     }
 
     /** Starts the server and returns at once; {@link BenchServer#awaitReady} waits for it. */

@@ -85,6 +85,20 @@ public final class CompetitorSelection {
                 .findFirst();
     }
 
+    /** With another Synap build, which gets these settings. */
+    public CompetitorSelection withBaseline(Path home, List<String> settings) {
+        CompetitorServer baseline = new CompetitorServer(
+                BaselineClusterLauncher.NAME,
+                "a build",
+                () -> Optional.of(home),
+                false,
+                (children, _, members) ->
+                        new BaselineClusterLauncher(new SynapClusterLauncher(children, home, settings, members)));
+        Map<String, Choice> more = new LinkedHashMap<>(chosen);
+        more.put(baseline.id(), new Choice(baseline, Optional.of(home)));
+        return new CompetitorSelection(more);
+    }
+
     public CompetitorSelection without(String name) {
         Map<String, Choice> rest = new LinkedHashMap<>(chosen);
         rest.remove(name);

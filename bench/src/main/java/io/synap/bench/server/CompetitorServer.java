@@ -27,9 +27,9 @@ record CompetitorServer(String id, String needs, Supplier<Optional<Path>> finder
 
     /** All peers, in the order of the tables. */
     static final List<CompetitorServer> CATALOGUE = List.of(
-            redisLike(RedisLauncher.NAME, RedisLauncher.PROGRAM),
             redisLike("valkey", "valkey-server"),
-            program("nats", NatsLauncher.PROGRAM, (children, program, _) -> new NatsLauncher(children, program)),
+            redisLike(RedisLauncher.NAME, RedisLauncher.PROGRAM),
+            program("nats", NatsLauncher.PROGRAM, NatsLauncher::new),
             program("rabbitmq", RabbitMqLauncher.PROGRAM, RabbitMqLauncher::new),
             program("etcd", EtcdLauncher.PROGRAM, EtcdLauncher::new),
             program(

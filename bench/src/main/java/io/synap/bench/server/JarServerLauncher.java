@@ -86,6 +86,13 @@ abstract class JarServerLauncher implements BenchServerProvider {
         }
     }
 
+    @Override
+    public List<Path> jars() throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.sorted().toList();
+        }
+    }
+
     /** A command for the JVM that runs the benchmarks, with G1 as the collector. */
     ProcessBuilder java(List<String> javaOptions, String... mainAndArguments) throws IOException, InterruptedException {
         var _ = version();

@@ -5,11 +5,11 @@ import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 
 /** Reads Synap's {@code /metrics}. Thread-safe, no state. */
-final class MetricsScraper {
+public final class MetricsScraper {
     private MetricsScraper() {}
 
     /** The value of the line that starts with the series' name and labels. */
-    static double value(int httpPort, String series) throws IOException {
+    public static double value(int httpPort, String series) throws IOException {
         return parse(new BenchHttpClient(httpPort).text("/metrics"), series);
     }
 

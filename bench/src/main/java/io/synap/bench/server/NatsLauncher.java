@@ -2,19 +2,25 @@ package io.synap.bench.server;
 
 import io.synap.bench.system.ChildProcessRegistry;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
- * NATS, with JetStream if the row has persistence. JetStream stores its data in the row's folder. It syncs its files every two minutes,
- * whatever the row requires, because the measured versions have no other option. Thread-safe.
+ * NATS, with JetStream if the row has persistence. From version 2.10 on it syncs as the row requires, and in a cluster
+ * always. Earlier versions sync every two minutes. Thread-safe.
  */
-public record NatsLauncher(ChildProcessRegistry children, Path program) implements BenchServerProvider {
+public record NatsLauncher(ChildProcessRegistry children, Path program, int members) implements BenchServerProvider {
     public static final String PROGRAM = "nats-server";
 
     private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(10);
+
+    public NatsLauncher(ChildProcessRegistry children, Path program) {
+        this(children, program, 1);
+    }
 
     @Override
     public String name() {
@@ -36,13 +42,38 @@ public record NatsLauncher(ChildProcessRegistry children, Path program) implemen
     }
 
     @Override
-    public BenchServer launch(ServerLaunchOptions options) throws IOException {
-        int port = FreePort.find();
-        return BenchServer.greeting(
-                name(),
-                port,
-                children.start(new ProcessBuilder(command(program, options, port))),
-                ReadinessHandshake.NATS);
+    public boolean hasFsyncPolicy() throws IOException, InterruptedException {
+        return !version().matches("NATS 2\\.\\d\\..*");
+    }
+
+    @Override
+    public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
+        List<Integer> ports = List.copyOf(FreePort.find(2 * members));
+        String routes = ports.stream()
+                .skip(members)
+                .map(port -> "nats://127.0.0.1:" + port)
+                .collect(Collectors.joining(","));
+        List<BenchServer> servers = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            Path folder = Files.createDirectories(options.dataFolder().resolve("n" + i));
+            List<String> command = new ArrayList<>(command(program, options.in(folder), ports.get(i)));
+            if (options.persistence() != BenchPersistenceMode.NONE && hasFsyncPolicy()) {
+                String interval = members > 1 || options.persistence() == BenchPersistenceMode.ALWAYS ? "always" : "1s";
+                Path file = Files.writeString(
+                        folder.resolve("nats.conf"), "jetstream { sync_interval: \"" + interval + "\" }\n");
+                command.add("--config=" + file);
+            }
+            if (members > 1) {
+                command.addAll(List.of(
+                        "--name=n" + i,
+                        "--cluster_name=bench",
+                        "--cluster=nats://127.0.0.1:" + ports.get(members + i),
+                        "--routes=" + routes));
+            }
+            servers.add(BenchServer.greeting(
+                    name(), ports.get(i), children.start(new ProcessBuilder(command)), ReadinessHandshake.NATS));
+        }
+        return servers.stream().reduce(BenchServer::closedWith).orElseThrow();
     }
 
     static List<String> command(Path program, ServerLaunchOptions options, int port) {

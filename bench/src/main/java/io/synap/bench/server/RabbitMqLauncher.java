@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * RabbitMQ with its defaults. Everything that it would share with another node on this machine is separate: ports,
@@ -23,7 +24,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
     static final String PROGRAM = "rabbitmq-server";
     private static final String NAME_SERVER = "epmd";
 
-    private static final Pattern VERSION = Pattern.compile("rabbitmq_server-(\\d+\\.\\d+\\.\\d+)");
+    private static final Pattern VERSION = Pattern.compile("(?:rabbitmq_server|/rabbit)-(\\d+\\.\\d+\\.\\d+)");
     private static final Duration NAME_SERVER_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
@@ -37,7 +38,16 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
 
     @Override
     public String version() throws IOException {
-        return parseVersion(script());
+        Path plugins = script().resolveSibling("../plugins");
+        if (!Files.isDirectory(plugins)) {
+            return parseVersion(script());
+        }
+        try (Stream<Path> files = Files.list(plugins)) {
+            return parseVersion(
+                    files.filter(file -> VERSION.matcher(file.toString()).find())
+                            .findFirst()
+                            .orElse(plugins));
+        }
     }
 
     static String parseVersion(Path script) {
@@ -109,6 +119,7 @@ record RabbitMqLauncher(ChildProcessRegistry children, Path program, int members
         environment.put("HOME", home.toString());
         environment.put("ERL_EPMD_PORT", Integer.toString(ports.names()));
         environment.put("ERL_EPMD_ADDRESS", "127.0.0.1");
+        environment.put("RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS", "-kernel inet_dist_use_interface {127,0,0,1}");
         environment.put("RABBITMQ_NODENAME", nodeName(ports));
         environment.put("RABBITMQ_NODE_PORT", Integer.toString(ports.amqp()));
         environment.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");

@@ -24,6 +24,14 @@ public final class SynapHome {
                 : above(program()).filter(SynapHome::hasLauncher).findFirst();
     }
 
+    /** The folder of the launcher in a checkout or in an unpacked package. */
+    public static Optional<Path> in(Path build) {
+        Path folder = build.toAbsolutePath().normalize();
+        return Stream.of(folder, folder.resolve("bin"))
+                .filter(SynapHome::hasLauncher)
+                .findFirst();
+    }
+
     private static Path program() {
         try {
             return Path.of(SynapHome.class

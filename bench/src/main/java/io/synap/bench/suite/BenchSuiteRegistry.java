@@ -4,11 +4,15 @@ import io.synap.bench.broker.AmqpBenchClient;
 import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.JetStreamClient;
 import io.synap.bench.broker.KafkaBenchClient;
+import io.synap.bench.broker.KafkaProducerClient;
 import io.synap.bench.broker.KeyWriteBenchClient;
 import io.synap.bench.broker.KvBenchConnection.Protocol;
 import io.synap.bench.broker.RedisListBenchClient;
 import io.synap.bench.broker.RespStreamBenchClient;
 import io.synap.bench.broker.SynapQueueBenchClient;
+import io.synap.bench.failover.FailoverClient;
+import io.synap.bench.failover.JetStreamFailoverClient;
+import io.synap.bench.failover.KvFailoverClient;
 import io.synap.bench.harness.BenchWorkloadSettings;
 import io.synap.bench.harness.BenchmarkTarget;
 import io.synap.bench.load.LoadProtocol;
@@ -22,8 +26,10 @@ import io.synap.bench.row.ApiBenchmarkScripts;
 import io.synap.bench.row.BrokerThroughputBenchmark;
 import io.synap.bench.row.BrokerThroughputBenchmark.Spec;
 import io.synap.bench.row.ClientLibraryBenchmark;
+import io.synap.bench.row.ClusterFanoutBenchmark;
 import io.synap.bench.row.ClusterKvBenchmark;
 import io.synap.bench.row.CollectionsBenchmark;
+import io.synap.bench.row.FailoverBenchmark;
 import io.synap.bench.row.FanoutBenchmark;
 import io.synap.bench.row.FeatureOverheadBenchmark;
 import io.synap.bench.row.FullSyncBenchmark;
@@ -36,6 +42,7 @@ import io.synap.bench.row.KeyspaceGrowthBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
 import io.synap.bench.row.KvStoresBenchmark.Store;
 import io.synap.bench.row.LatencyBenchmark;
+import io.synap.bench.row.LeaderKillBenchmark;
 import io.synap.bench.row.LiveTailBenchmark;
 import io.synap.bench.row.LogVolumeBenchmark;
 import io.synap.bench.row.MemorySizingBenchmark;
@@ -52,6 +59,7 @@ import io.synap.bench.row.SlowReplicaBenchmark;
 import io.synap.bench.row.SnapshotLatencyBenchmark;
 import io.synap.bench.row.ThroughputBenchmark;
 import io.synap.bench.row.ThroughputBenchmark.Work;
+import io.synap.bench.server.BaselineClusterLauncher;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.CompetitorSelection;
@@ -67,6 +75,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The list of all suites and their rows, for {@code --suite} and for the subcommands. A further suite is an entry here
@@ -192,8 +201,7 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::sync),
             new Entry(
                     BenchmarkSuite.CLUSTER,
-                    "Three members, compared with a single server, and with three nodes of etcd, RabbitMQ and"
-                            + " Hazelcast.",
+                    "Three members: quorum writes, failover and fan-out, beside etcd, RabbitMQ and NATS JetStream.",
                     new Sizes(0, 3),
                     new Sizes(0, 2),
                     BenchSuiteRegistry::cluster),
@@ -296,18 +304,22 @@ public final class BenchSuiteRegistry {
 
     private static void queues(SuitePlan plan) {
         List<BenchmarkTarget<BrokerBenchClient>> targets = plan.targets(new SynapQueueBenchClient());
-        Optional<BenchServerProvider> rabbit = plan.peer("rabbitmq");
-        rabbit.ifPresent(addTo(targets, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
-        rabbit.ifPresent(addTo(targets, "RabbitMQ classic", new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC)));
+
         for (BenchServerProvider peer : plan.likeRedis()) {
             targets.add(new BenchmarkTarget<>(title(peer) + " list", peer, new RedisListBenchClient()));
         }
-        // JetStream cannot be configured to fsync before it confirms.
-        List<BenchmarkTarget<BrokerBenchClient>> synced = List.copyOf(targets);
+
         plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.QUEUE));
-        plan.add("everysec", new BrokerThroughputBenchmark("queue.everysec", Spec.QUEUE, targets))
+        // RabbitMQ has no fsync setting. A quorum queue always syncs, and a classic queue matches neither policy.
+        Optional<BenchServerProvider> rabbit = plan.peer("rabbitmq");
+        List<BenchmarkTarget<BrokerBenchClient>> synced = new ArrayList<>(targets);
+        rabbit.ifPresent(addTo(synced, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+        List<BenchmarkTarget<BrokerBenchClient>> all = new ArrayList<>(synced);
+        rabbit.ifPresent(addTo(all, "RabbitMQ classic", new AmqpBenchClient(AmqpBenchClient.Type.CLASSIC)));
+        plan.add("durable", new BrokerThroughputBenchmark("queue.durable", Spec.SYNCED_QUEUE, synced))
+                .add("everysec", new BrokerThroughputBenchmark("queue.everysec", Spec.QUEUE, targets))
                 .add("always", new BrokerThroughputBenchmark("queue.always", Spec.SYNCED_PUBLISH, synced))
-                .add("memory", new MessageMemoryBenchmark("queue", "messages", targets))
+                .add("memory", new MessageMemoryBenchmark("queue", "messages", all))
                 .add("depth", new QueueDepthBenchmark());
     }
 
@@ -315,8 +327,15 @@ public final class BenchSuiteRegistry {
         List<BenchmarkTarget<BrokerBenchClient>> targets = withRedis(plan, new RespStreamBenchClient());
         plan.peer("nats").ifPresent(addTo(targets, "NATS JetStream", JetStreamClient.STREAM));
         plan.peer("kafka").ifPresent(addTo(targets, "Kafka", new KafkaBenchClient()));
+        List<BenchmarkTarget<BrokerBenchClient>> producers = plan.targets(new RespStreamBenchClient());
+        plan.peer("kafka")
+                .ifPresent(kafka ->
+                        producers.add(new BenchmarkTarget<>("KafkaProducer", kafka, new KafkaProducerClient(kafka))));
+        List<BenchmarkTarget<BrokerBenchClient>> appenders =
+                Stream.concat(targets.stream(), producers.stream().skip(1)).toList();
         plan.besideRedis()
-                .add("append", new BrokerThroughputBenchmark("stream.append", Spec.APPEND, targets))
+                .add("append", new BrokerThroughputBenchmark("stream.append", Spec.APPEND, appenders))
+                .add("bulk", new BrokerThroughputBenchmark("stream.bulk", Spec.BULK_APPEND, producers))
                 .add("read", new BrokerThroughputBenchmark("stream.read", Spec.READ, targets))
                 .add("memory", new MessageMemoryBenchmark("stream", "events", targets))
                 .add("latency", new LatencyBenchmark("stream.latency", "XADD, everysec", LoadProtocol.STREAMS, 25_000));
@@ -380,8 +399,16 @@ public final class BenchSuiteRegistry {
                 .ifPresent(addTo(keys, "Hazelcast in memory", new KeyWriteBenchClient(Protocol.HAZELCAST)));
         plan.peer("rabbitmq", MEMBERS)
                 .ifPresent(addTo(queues, "RabbitMQ quorum", new AmqpBenchClient(AmqpBenchClient.Type.QUORUM)));
+        plan.peer(BaselineClusterLauncher.NAME, MEMBERS)
+                .ifPresent(addTo(keys, BaselineClusterLauncher.NAME, new KeyWriteBenchClient(Protocol.RESP)));
+        List<BenchmarkTarget<FailoverClient>> failing = plan.targets(KvFailoverClient.SYNAP);
+        plan.peer("etcd", MEMBERS).ifPresent(addTo(failing, "etcd", KvFailoverClient.ETCD));
+        plan.peer("nats", MEMBERS).ifPresent(addTo(failing, "NATS JetStream", new JetStreamFailoverClient()));
         plan.add("set", new BrokerThroughputBenchmark("cluster.set", Spec.SET, keys))
                 .add("queue", new BrokerThroughputBenchmark("cluster.queue", Spec.QUEUE, queues))
+                .add("failover", new FailoverBenchmark(failing))
+                .add("kills", new LeaderKillBenchmark())
+                .add("subscribers", new ClusterFanoutBenchmark())
                 .add("keys", new ClusterKvBenchmark())
                 .add("idle", new IdleServerBenchmark("cluster", false));
     }

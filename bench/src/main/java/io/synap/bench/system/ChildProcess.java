@@ -24,6 +24,7 @@ public final class ChildProcess {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
     private final Process process;
+    private final ProcessBuilder builder;
     private final long startedNanos;
     private final CompletableFuture<String> ready = new CompletableFuture<>();
     private final Thread drain;
@@ -32,6 +33,7 @@ public final class ChildProcess {
     private final ArrayDeque<String> tail = new ArrayDeque<>();
 
     ChildProcess(ProcessBuilder builder) throws IOException {
+        this.builder = builder;
         startedNanos = System.nanoTime();
         process = builder.start();
         drain = Thread.ofPlatform().daemon().name("output-" + process.pid()).start(this::drain);
@@ -48,6 +50,10 @@ public final class ChildProcess {
 
     public boolean isAlive() {
         return process.isAlive();
+    }
+
+    ProcessBuilder builder() {
+        return builder;
     }
 
     void onExit(Runnable action) {

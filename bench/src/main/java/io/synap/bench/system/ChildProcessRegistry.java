@@ -63,6 +63,18 @@ public final class ChildProcessRegistry implements AutoCloseable {
         return child;
     }
 
+    /** Starts the command of an ended process again, on the same CPUs. */
+    public ChildProcess restart(ChildProcess ended) throws IOException {
+        return startGenerator(ended.builder());
+    }
+
+    /** Sends a signal that Java cannot send, such as {@code STOP}. */
+    public void signal(ChildProcess child, String signal) throws IOException, InterruptedException {
+        var _ = startGenerator(
+                        new ProcessBuilder("sh", "-c", "kill -s \"$0\" \"$1\"", signal, Long.toString(child.pid())))
+                .awaitSuccess("kill", STOP_TIMEOUT);
+    }
+
     public synchronized Path temporaryFolder(String prefix) throws IOException {
         if (closed) {
             throw new MeasurementException("the benchmark is ending");

@@ -29,6 +29,11 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     @FunctionalInterface
     public interface Listener {
         void message(BenchWebSocket link, byte[] bytes, int from, int length);
+
+        /** The connection has ended or is unusable. By default the measurement fails. */
+        default void failed(RuntimeException reason) {
+            throw reason;
+        }
     }
 
     private final SocketChannel channel;
@@ -60,6 +65,12 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
 
     private SelectionKey key() {
         return Objects.requireNonNull(key, "not registered yet");
+    }
+
+    /** Stops reading, and tells the listener. */
+    void fail(RuntimeException reason) {
+        key().cancel();
+        listener.failed(reason);
     }
 
     void close() throws IOException {

@@ -48,6 +48,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
 
     private final WebSocketEventLoop loop;
     private final List<Watcher> watchers = new ArrayList<>();
+    private final List<Integer> ports;
     private long appended;
 
     // Shared with the loop's thread.
@@ -56,7 +57,13 @@ public final class RoomFanoutLoad implements AutoCloseable {
     private volatile Histogram latencies = new Histogram(LATENCY_NANOS_MAX, 3);
 
     public RoomFanoutLoad(int port) throws IOException {
-        loop = new WebSocketEventLoop(port);
+        this(List.of(port));
+    }
+
+    /** Spreads the WebSockets evenly over these members of a cluster. */
+    public RoomFanoutLoad(List<Integer> ports) throws IOException {
+        this.ports = List.copyOf(ports);
+        loop = new WebSocketEventLoop(ports.getFirst());
     }
 
     /** Checks that one WebSocket receives all events once and in order. Confined to the loop's thread. */
@@ -102,7 +109,7 @@ public final class RoomFanoutLoad implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             Watcher watcher = new Watcher();
             watchers.add(watcher);
-            loop.open(path, "", watcher);
+            loop.open(ports.get(i % ports.size()), path, "", watcher);
         }
         if (!loop.await(() -> connected.getAcquire() == watchers.size(), CONNECTED_TIMEOUT)) {
             throw new MeasurementException(

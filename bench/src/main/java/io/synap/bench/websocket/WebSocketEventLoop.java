@@ -1,6 +1,7 @@
 package io.synap.bench.websocket;
 
 import io.synap.bench.load.LoadThreads;
+import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -20,7 +21,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Any number of WebSockets to one server. They are opened one after another; one thread reads all of them and answers
- * pings. If one is closed, the measurement fails. Confined to the measuring thread, except for the reading thread.
+ * pings. If one is closed, its listener is told. Confined to the measuring thread, except for the reading thread.
  */
 public final class WebSocketEventLoop implements AutoCloseable {
     private static final int READ_BYTES = 1 << 17;
@@ -53,8 +54,15 @@ public final class WebSocketEventLoop implements AutoCloseable {
      * @param first the text to send at once; empty for none
      */
     public BenchWebSocket open(String path, String first, BenchWebSocket.Listener listener) throws IOException {
+        return open(port, path, first, listener);
+    }
+
+    /** Opens a WebSocket to another member of the server's cluster. */
+    BenchWebSocket open(int memberPort, String path, String first, BenchWebSocket.Listener listener)
+            throws IOException {
         byte[] source = {127, 0, 0, (byte) (2 + links.size() % SOURCES)};
-        WebSocketUpgradeResult handshake = WebSocketUpgradeResult.open(port, InetAddress.getByAddress(source), path);
+        WebSocketUpgradeResult handshake =
+                WebSocketUpgradeResult.open(memberPort, InetAddress.getByAddress(source), path);
         BenchWebSocket link = new BenchWebSocket(handshake.channel(), listener, links.size(), pings);
         links.add(link);
         pendingRegistrations.add(new PendingRegistration(link, handshake.rest(), first));
@@ -120,7 +128,9 @@ public final class WebSocketEventLoop implements AutoCloseable {
                 link.read(in);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            link.fail(new UncheckedIOException(e));
+        } catch (UncheckedIOException | MeasurementException e) {
+            link.fail(e);
         }
     }
 

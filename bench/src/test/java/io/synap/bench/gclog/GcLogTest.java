@@ -2,6 +2,8 @@ package io.synap.bench.gclog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class GcLogTest {
@@ -22,6 +24,8 @@ class GcLogTest {
             """);
 
         assertThat(log.pauses()).containsExactly(13.194, 1.5);
+        assertThat(log.pausesByCause())
+                .isEqualTo(Map.of("Young (Normal) (G1 Evacuation Pause)", List.of(13.194), "Remark", List.of(1.5)));
         assertThat(log.safepoints()).containsExactly(13.240187);
         assertThat(log.usedBytes()).hasValue(8 << 20);
         assertThat(log.committedBytes()).hasValue(56 << 20);

@@ -13,7 +13,7 @@ class BenchSampleCollectorTest {
     @Test
     void everyPeerMeasuredGetsALineWithItsOwnIdAndTarget() {
         BenchSampleCollector samples = new BenchSampleCollector(
-                "queue.everysec.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
+                "queue.durable.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
         samples.add(SynapLauncher.NAME, 500);
         samples.add("RabbitMQ quorum", 100);
         samples.add("NATS JetStream", 250);
@@ -22,8 +22,7 @@ class BenchSampleCollectorTest {
 
         assertThat(figures)
                 .extracting(BenchmarkMetric::id)
-                .containsExactly(
-                        "queue.everysec.rabbitmq-quorum.throughput", "queue.everysec.nats-jetstream.throughput");
+                .containsExactly("queue.durable.rabbitmq-quorum.throughput", "queue.durable.nats-jetstream.throughput");
         assertThat(figures.getFirst().target()).isEqualTo(new PerformanceTarget.Ratio(5));
         assertThat(figures.getFirst().mark()).isEqualTo(BenchmarkMetric.Mark.PASS);
         assertThat(figures.getLast().target()).isEqualTo(PerformanceTarget.none());
@@ -33,12 +32,12 @@ class BenchSampleCollectorTest {
     @Test
     void withoutPeersOnlySynapIsShown() {
         BenchSampleCollector samples = new BenchSampleCollector(
-                "queue.everysec.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
+                "queue.durable.throughput", "through", "msg/s", BenchSampleCollector.Comparison.PEERS);
         samples.add(SynapLauncher.NAME, 500);
 
         assertThat(samples.metrics())
                 .singleElement()
                 .extracting(BenchmarkMetric::id, BenchmarkMetric::theirs)
-                .containsExactly("queue.everysec.throughput", BenchSamples.NONE);
+                .containsExactly("queue.durable.throughput", BenchSamples.NONE);
     }
 }

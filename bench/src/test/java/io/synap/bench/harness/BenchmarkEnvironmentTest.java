@@ -44,10 +44,10 @@ class BenchmarkEnvironmentTest {
 
         assertThat(figures)
                 .extracting(BenchmarkMetric::id)
-                .containsExactly("p64.set.p64.cpu", "p64.set.p64.valkey.cpu", "p64.set.p64.other.cpu");
+                .containsExactly("p64.set.p64.valkey.cpu", "p64.set.p64.other.cpu", "p64.set.p64.cpu");
         PerformanceTarget target = PerformanceTargets.of("p64.set.p64.cpu");
         assertThat(figures)
                 .extracting(BenchmarkMetric::target)
-                .containsExactly(target, target, PerformanceTarget.none());
+                .containsExactly(target, PerformanceTarget.none(), target);
     }
 }

@@ -14,7 +14,7 @@ class CompetitorSelectionTest {
     void anyProgramCanBeAPeerBesideThoseOfTheCatalogue(@TempDir Path folder) {
         CompetitorSelection peers = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
 
-        assertThat(peers.resp()).startsWith("redis", "valkey").endsWith("keydb");
+        assertThat(peers.resp()).startsWith("valkey", "redis").endsWith("keydb");
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
             assertThat(peers.source("keydb", children, 1).map(BenchServerProvider::name))
                     .hasValue("keydb");
@@ -25,7 +25,7 @@ class CompetitorSelectionTest {
     @Test
     void wrongChoicesAreRefused() {
         assertThatThrownBy(() -> CompetitorSelection.parse(List.of("reddis")))
-                .hasMessageContaining("unknown peer reddis; the peers are [redis,");
+                .hasMessageContaining("unknown peer reddis; the peers are [valkey,");
         assertThatThrownBy(() -> CompetitorSelection.parse(List.of("valkey=/no/such")))
                 .hasMessageContaining("no program at '/no/such'");
         assertThatThrownBy(() -> CompetitorSelection.parse(List.of("synap=/bin/sh")))
