@@ -15,7 +15,7 @@ record BenchResultTable(int textColumns, List<String> header, List<List<String>>
     static BenchResultTable of(List<ResourceFootprint> footprints) {
         return new BenchResultTable(
                 1,
-                List.of("server", "peak resident, MiB", "on disk, MiB", "GC pauses", "in all, ms", "longest, ms"),
+                List.of("server", "peak RSS, MiB", "on disk, MiB", "GC pauses", "total, ms", "max, ms"),
                 footprints.stream().map(BenchResultTable::cells).toList());
     }
 

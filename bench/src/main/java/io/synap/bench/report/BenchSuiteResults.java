@@ -2,6 +2,7 @@ package io.synap.bench.report;
 
 import io.synap.bench.system.MachineInfo;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,10 +13,29 @@ import java.util.stream.Stream;
  * The results of one run. Immutable.
  *
  * @param command the command line, so that the run can be repeated
+ * @param earlierRuns the origin of each row that is not from this run
  */
-public record BenchSuiteResults(MachineInfo machine, String command, List<BenchScenarioResult> rows) {
+public record BenchSuiteResults(
+        MachineInfo machine, String command, List<BenchScenarioResult> rows, Map<String, Run> earlierRuns) {
+    /** Where, when and how a row was measured. */
+    public record Run(MachineInfo machine, String command) {}
+
+    public BenchSuiteResults(MachineInfo machine, String command, List<BenchScenarioResult> rows) {
+        this(machine, command, rows, Map.of());
+    }
+
     public BenchSuiteResults {
         rows = List.copyOf(rows);
+        earlierRuns = Map.copyOf(earlierRuns);
+    }
+
+    Run runOf(BenchScenarioResult row) {
+        return earlierRuns.getOrDefault(row.row(), new Run(machine, command));
+    }
+
+    /** One row with its own machine and command. */
+    BenchSuiteResults only(BenchScenarioResult row) {
+        return new BenchSuiteResults(runOf(row).machine(), runOf(row).command(), List.of(row));
     }
 
     public Stream<BenchmarkMetric> metrics() {
@@ -32,13 +52,6 @@ public record BenchSuiteResults(MachineInfo machine, String command, List<BenchS
                         : Stream.of());
     }
 
-    /** The measured servers, as the start of a sentence. */
-    String subject() {
-        return peers().isEmpty()
-                ? "Synap alone"
-                : "Synap compared with " + String.join(", ", peers()) + " on the same machine";
-    }
-
     /**
      * With the rows of a later run, which replace those of the same name.
      *
@@ -52,10 +65,11 @@ public record BenchSuiteResults(MachineInfo machine, String command, List<BenchS
         rows.forEach(row -> byName.put(row.row(), row));
         later.rows.forEach(row -> byName.keySet().removeIf(name -> name.startsWith(row.row() + " with ")));
         later.rows.forEach(row -> byName.put(row.row(), row));
-        boolean kept = !later.rows.containsAll(byName.values());
-        return kept
-                ? new BenchSuiteResults(machine, command + "; " + later.command, List.copyOf(byName.values()))
-                : later;
+        Map<String, Run> runs = new HashMap<>(later.earlierRuns);
+        byName.values().stream()
+                .filter(row -> !later.rows.contains(row))
+                .forEach(row -> runs.put(row.row(), runOf(row)));
+        return new BenchSuiteResults(later.machine, later.command, List.copyOf(byName.values()), runs);
     }
 
     /** The names of the other servers, in the order of their first metric. */

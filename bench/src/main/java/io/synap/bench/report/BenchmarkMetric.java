@@ -46,6 +46,11 @@ public record BenchmarkMetric(
                 : OptionalDouble.empty();
     }
 
+    /** The spread of the ratio, as a fraction of it. The spreads of the two servers add in quadrature. */
+    double ratioSpread() {
+        return Math.hypot(ours.spread().orElse(0), theirs.spread().orElse(0));
+    }
+
     public Mark mark() {
         return switch (target) {
             case PerformanceTarget.None() -> Mark.NOT_JUDGED;

@@ -61,9 +61,10 @@ public final class BenchmarkReport {
             String chartFile =
                     stem + (suites.size() == 1 ? "" : "-" + suite.getKey().id()) + ".svg";
             parts.add(MarkdownResultsWriter.render(suite.getKey(), suite.getValue(), chartFile));
-            for (var chart :
-                    MarkdownResultsWriter.charts(suite.getValue(), chartFile).entrySet()) {
-                Files.writeString(file.resolveSibling(chart.getKey()), chart.getValue());
+            writeCharts(suite.getValue(), file, chartFile);
+            if (SvgBarChart.hasBars(suite.getValue())) {
+                // The overview of all rows, for other documents to embed.
+                Files.writeString(file.resolveSibling(chartFile), SvgBarChart.render(suite.getValue()));
             }
         }
         Files.writeString(file, String.join("\n", parts));
@@ -82,12 +83,23 @@ public final class BenchmarkReport {
         all.writeHtml(folder.resolve("index.html"));
     }
 
-    /** Writes a page for each suite, with the names that they have in the manual. */
+    /** Updates the page of each suite in the manual. Rows that were not measured stay. */
     public void writeManual(Path folder) throws IOException {
-        for (BenchmarkSuite suite : suites.keySet()) {
-            only(suite)
-                    .writeMarkdown(folder.resolve(
-                            suite == BenchmarkSuite.KV ? "benchmarks.md" : "benchmarks-" + suite.id() + ".md"));
+        for (var suite : suites.entrySet()) {
+            String stem = suite.getKey() == BenchmarkSuite.KV
+                    ? "benchmarks"
+                    : "benchmarks-" + suite.getKey().id();
+            Path page = folder.resolve(stem + ".md");
+            String before = Files.exists(page) ? Files.readString(page) : "";
+            Files.writeString(
+                    page, MarkdownResultsWriter.update(before, suite.getKey(), suite.getValue(), stem + ".svg"));
+            writeCharts(suite.getValue(), page, stem + ".svg");
+        }
+    }
+
+    private static void writeCharts(BenchSuiteResults results, Path page, String chartFile) throws IOException {
+        for (var chart : MarkdownResultsWriter.charts(results, chartFile).entrySet()) {
+            Files.writeString(page.resolveSibling(chart.getKey()), chart.getValue());
         }
     }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -39,6 +40,7 @@ public final class BenchmarkResultsFile {
             runs.putObject(suite.id())
                     .put("command", results.command())
                     .set("machine", JSON.valueToTree(results.machine()));
+            runs.withObjectProperty(suite.id()).set("earlier_runs", JSON.valueToTree(results.earlierRuns()));
             results.rows().forEach(row -> root.withArrayProperty("rows").add(row(row).put("suite", suite.id())));
         });
         write(root, file);
@@ -108,10 +110,15 @@ public final class BenchmarkResultsFile {
                 rows.add(row(row));
             }
         }
+        Map<String, BenchSuiteResults.Run> earlier = new HashMap<>();
+        for (var row : run.path("earlier_runs").properties()) {
+            earlier.put(row.getKey(), JSON.treeToValue(row.getValue(), BenchSuiteResults.Run.class));
+        }
         return new BenchSuiteResults(
                 JSON.treeToValue(run.path("machine"), MachineInfo.class),
                 run.path("command").asText(),
-                rows);
+                rows,
+                earlier);
     }
 
     private static ObjectNode row(BenchScenarioResult result) {

@@ -4,17 +4,15 @@ import java.util.Locale;
 
 /** The groups of rows, with the descriptions of their methods. */
 public enum BenchmarkSuite {
-    KV("Benchmarks: keys", """
-        - All servers run on the same machine with default settings except for persistence. For each row they start in
-          empty folders, are warmed up (for the JIT, and so that all hold the same keys) and are measured in turns. A
-          figure is the median of its rounds, a ratio the median of Synap divided by that of the other server. "At
-          least" is the target: a minimum where more is better, a maximum where less is better.
+    KV("Benchmarks: key-value store", """
         - **Throughput** is driven by redis-benchmark: 50 clients, 1,000,000 random keys that all exist, values of 64
           bytes. Synap gets each load for four seconds first. A round then takes about a second for each server.
           The generator's single thread is often the bottleneck. So **server CPU
           per operation** (user and system time of the server's process, until it is idle again) says more than
           throughput, and is more stable on a shared machine. The processes that Redis forks for saving are not counted,
           in its favour. What is said of Redis here also applies to Valkey.
+        - **p64**, **p16** and **p1** name the pipeline depth, and have no persistence. In **aof** all servers fsync each
+          second, in **always** before each reply.
         - Redis runs with `--save ''`, so that it takes no snapshots, and with `--appendonly` as the row says.
         - **memory**: `VmRSS` without persistence, after the same five million SETs. Heap and pauses are from the JVM's
           unified log. Pauses are those during the mixed load: 80 % GET, 20 % SET, eight connections, pipeline 16, as
@@ -43,45 +41,42 @@ public enum BenchmarkSuite {
         - `synap bench kv` also measures the rows of [size](benchmarks-size.md), [collections](benchmarks-collections.md)
           and [http](benchmarks-http.md). Their methods are described there.
         """),
-    SIZE("Benchmarks: millions of keys", """
-        - Servers, rounds and ratios are as for [the keys](benchmarks.md).
+    SIZE("Benchmarks: keyspace growth, restarts and snapshots", """
         - **growth**: one load grows from 10,000 to 10,000,000 keys. At each size, memory is `VmRSS` divided by the
           keys, and eight connections send GET, and then SET, of random keys.
         - **restart**: from the start of the process (for Synap, of the launcher script) to the first correct answer to
           a GET, which is sent every millisecond. Synap restarts from a snapshot with nine tenths of the keys and the
           log of the last tenth, Redis from the RDB file of SAVE, without a log.
-        - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a log with an fsync each
+        - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a write-ahead log with an fsync each
           second.
         """),
     COLLECTIONS("Benchmarks: collections", """
-        - Servers, rounds, ratios and the generator are as for the throughput of [the keys](benchmarks.md). A round has
+        - Servers, rounds, ratios and the generator are as for the throughput of [the key-value suite](benchmarks.md). A round has
           500,000 commands.
         """),
     QUEUE("Benchmarks: queues", """
-        - All servers run on the same machine as the generator, with default settings except for ports, folders and
-          persistence. For each row they start in empty folders, are warmed up with its load, and are measured in turns.
-          A figure is the median of its rounds, a ratio the median of Synap divided by that of the other
-          server. "At least" is the target: a minimum where more is better, a maximum where less is better.
-        - **The generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
+        - **The load generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
           benchmark's process. Messages have 100 bytes. It shares the machine, so **server CPU per message** (user
           and system time of the server's process) says more than throughput. The note below a
           row has the generator's own CPU for each server.
         - Clients: Synap and Redis use the same plain RESP connection, RabbitMQ `com.rabbitmq:amqp-client` and NATS
           `io.nats:jnats`, their own libraries.
-        - **everysec**: on one queue publishers send 32 messages and wait until all are confirmed, while receivers take
-          up to 32 and acknowledge them. The number of messages in progress is limited, so that neither side runs ahead.
+        - All servers of a throughput row have the same fsync policy: before each confirm in **durable** and **always**,
+          each second in **everysec**. A RabbitMQ quorum queue always syncs. A classic queue has no fsync setting, so it
+          is only in **memory**. NATS needs version 2.10 for `sync_interval`.
+        - **durable**, **everysec**: on one queue publishers send 32 messages and wait until all are confirmed, while consumers take
+          up to 32 and acknowledge them. The number of messages in flight is limited, so that neither side runs ahead.
           A message counts when it is acknowledged. The row fails if a confirmed message is never received, or one is
           received twice.
-          - Synap: `QMPUBLISH` 32, `QRECEIVE COUNT 32`, `QACK` 32, fsync each second.
-          - RabbitMQ: persistent messages, 32 outstanding confirms, prefetch 32, one multiple ack for 32. `classic` is a
-            durable classic queue, `quorum` a quorum queue with one member, which writes and syncs before it confirms.
-          - Redis list: `RPUSH` of 32, 32 × `LMOVE` to the receiver's own list in a pipeline, `LTRIM` of that list as
-            ack; AOF with an fsync each second.
-          - NATS JetStream: file storage with its default sync interval (two minutes), 32 outstanding publish acks, pull
+          - Synap: `QMPUBLISH` 32, `QRECEIVE COUNT 32`, `QACK` 32.
+          - RabbitMQ: persistent messages, 32 outstanding confirms, prefetch 32, one multiple ack for 32. The quorum
+            queue has one member.
+          - Redis list: `RPUSH` of 32, 32 × `LMOVE` to the consumer's own list in a pipeline, `LTRIM` of that list as
+            ack.
+          - NATS JetStream: file storage, 32 outstanding publish acks, pull
             fetch of 32, each message acknowledged explicitly.
-        - **always**: 50 publishers with one connection each send a message and wait for its confirm. Synap and Redis
-          sync before they answer. There are no receivers.
-        - **memory**: `VmRSS` with this many messages and no receivers, minus that of the same server when empty,
+        - **always**: 50 publishers with one connection each send a message and wait for its confirm. There are no consumers.
+        - **memory**: `VmRSS` with this many messages and no consumers, minus that of the same server when empty,
           divided by the messages. It includes everything that the server allocated while it worked. For brokers that
           keep messages on disk it includes only what is in memory.
         - **depth**: one server has a queue with 5,000 messages and one with the number shown. Messages are published to
@@ -89,22 +84,21 @@ public enum BenchmarkSuite {
           the log of the rest, from the start of the launcher until `QLEN` returns the right number.
         """),
     STREAM("Benchmarks: event streams", """
-        - All servers run on the same machine as the generator, with default settings except for ports, folders and
-          persistence. For each row they start in empty folders, are warmed up with its load, and are measured in turns.
-          A figure is the median of its rounds, a ratio the median of Synap divided by that of the other
-          server. "At least" is the target: a minimum where more is better, a maximum where less is better.
-        - **The generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
+        - **The load generator** is the same for all servers: a closed loop of blocking connections, one thread each, in the
           benchmark's process. Events have 100 bytes. It shares the machine, so **server CPU per event** (user and
           system time of the server's process) says more than throughput. The note below a row
           has the generator's own CPU for each server. The processes that Redis forks for saving are not counted, in its
           favour.
         - Clients: Synap and Redis use the same plain RESP connection and commands, NATS `io.nats:jnats`.
         - **append**: `XADD room * data <100 bytes>` in pipelines of 16 to one room, fsync each second. NATS JetStream:
-          file storage with its default sync interval (two minutes), 16 outstanding acks.
+          file storage with `sync_interval: 1s`, 16 outstanding acks.
         - **Kafka** is one process in KRaft mode, with the JVM options of its start script, and 12 seconds to warm up. The
           topic has one partition, because a room has one order. The client is a plain connection with Kafka's protocol.
           It sends the 16 events as one record batch with `acks=all`, without compression or idempotence. A fetch
           returns one batch of 100, which Kafka sends from its file without decoding it.
+        - **KafkaProducer** is the same broker with Kafka's own Java producer and its defaults (`acks=all`,
+          idempotence). Each publisher has a producer, sends its batch and calls `flush`. **bulk** is *append* with two
+          publishers and batches of 512, because Kafka is designed for large batches.
         - By default Kafka leaves syncing to the operating system and relies on replicas. Here it has one replica and
           `log.flush.interval.ms=1000`. So it confirms before it syncs, and a power cut loses about a second, as with
           `everysec`. It keeps events in files: its `VmRSS` does not contain the page cache, and grows only until its
@@ -112,20 +106,17 @@ public enum BenchmarkSuite {
         - **read**: `XRANGE room (last + COUNT 100`. Each connection reads the whole room repeatedly. Every reply is
           read completely and its events are counted.
         - **memory**: `VmRSS` with this many events, minus that of the same server when empty, divided by the events.
-        - **latency**: the open loop of [the keys](benchmarks.md) with `XADD` of 64 bytes to eight rooms, which are deleted
+        - **latency**: the open loop of [the key-value suite](benchmarks.md) with `XADD` of 64 bytes to eight rooms, which are deleted
           after each rate. It measures only the servers that speak the Redis protocol.
         """),
     PUBSUB("Benchmarks: pub/sub", """
-        - All servers run on the same machine as the generator, with default settings except for ports, and without
-          persistence. For each row they start, are warmed up with its load, and are measured in turns. A
-          figure is the median of its rounds, a ratio the median of Synap divided by that of the other server. "At
-          least" is the target: a minimum where more is better, a maximum where less is better.
-        - **The generator** is the same for all servers and runs in the benchmark's process: one
+        - **The load generator** is the same for all servers and runs in the benchmark's process: one
           thread publishes on one connection, another reads the connections of all subscribers. Messages are encoded in
           advance, and received bytes are compared with the expected ones instead of being parsed. The reader sleeps 0.2
           ms between turns, so that one read returns many messages. The note below a row has the generator's own CPU.
         - **Server CPU per delivery** (user and system time of the server's process) says more
           than deliveries per second, which the round trips of one connection limit.
+        - No server has persistence.
         - The publisher sends 16 messages of 100 bytes, waits for their answers and sends the next 16. Synap and Redis
           answer each `PUBLISH`. NATS does not, so a `PING` follows each 16 messages, and the publisher waits for its
           `PONG`. It also waits while the slowest subscriber is more than 4 MB behind, so that no server disconnects it
@@ -143,14 +134,14 @@ public enum BenchmarkSuite {
         - **http**: wrk reads and writes one key with 64 bytes, on 50 connections without a pipeline. Redis and Valkey have
           no HTTP, so the CPU time of an HTTP GET stands beside that of their own GET of the same key, which
           redis-benchmark sends in the same way. The servers take turns, and a figure is the median of its rounds.
-        - **latency**: the open loop of [the keys](benchmarks.md), from 10,000 requests a second on. A request does not
+        - **latency**: the open loop of [the key-value suite](benchmarks.md), from 10,000 requests a second on. A request does not
           wait for the response to the one before it, so high rates use the pipelining of HTTP/1.1.
-        - **monitor**: the cost of [recording the server's own requests](api-requests.md), with storing and folding. A
+        - **monitor**: the cost of [recording the server's own requests](../guides/api-monitoring/README.md), with storage and aggregation. A
           recorded key and another one take turns on one server.
         """),
     LOGS("Benchmarks: logs", """
         - Each row starts a server with default settings and persistence, and uses only its public API. The client shares
-          the machine. A figure is the median of its rounds. A time is the median of the requests that one client sends
+          the machine. A time is the median of the requests that one client sends
           in 150 ms, after a round that is not counted.
         - The lines are generated from a seed: 14 kinds of messages of seven services, with random numbers, addresses and
           ids. Real logs have more patterns, and usually compress better.
@@ -159,22 +150,21 @@ public enum BenchmarkSuite {
           LogQL and exports read these lines. The row fails if a line is missing or an answer is partial.
         - **tail**: 100 lines every 10 ms. A line is timed from the scheduled time of its request to its event.
         - **files**: the upload of a file into a project of its own, its analysis, and questions about the result.
-        - **mine**: the command [`synap logs mine`](log-patterns.md) writes the patterns of 500,000 lines, without a server.
-        - **requests**: four senders post batches of 1,000 [records](api-requests.md) of 400 endpoints.
-        - **jobs**: the server answers when a [job](jobs.md) is on disk, so these figures depend on the disk.
+        - **mine**: the command [`synap logs mine`](../guides/logs/patterns.md) writes the patterns of 500,000 lines, without a server.
+        - **requests**: four senders post batches of 1,000 [records](../guides/api-monitoring/README.md) of 400 endpoints.
+        - **jobs**: the server answers when a [job](../guides/jobs.md) is on disk, so these figures depend on the disk.
         """),
-    FEATURES("Benchmarks: features", """
+    FEATURES("Benchmarks: feature overhead", """
         - **tls**, **auth**, **rate-limit**, **tracing**: a server with the feature and one without take turns under the same
-          load from 50 connections. A figure is the median of its rounds. Two processes differ by some percent even if
+          load from 50 connections. Two processes differ by some percent even if
           their settings are the same. The rate limit is never reached, and the spans go to a collector that drops them.
         - **lists**: the median time of a request whose work grows with the number of queues, patterns or projects.
         - **idle**: empty servers with persistence and without requests, from 8 seconds after their start.
         """),
     WEBSOCKET("Benchmarks: WebSockets", """
         - The server runs on the same machine as the generator, with default settings except for ports and, for idle
-          connections, `http.connections_max`. A figure is the median of its rounds. "At least" is the target: a minimum
-          where more is better, a maximum where less is better.
-        - **The generator** is one thread in the benchmark's process. It reads all WebSockets,
+          connections, `http.connections_max`.
+        - **The load generator** is one thread in the benchmark's process. It reads all WebSockets,
           answers pings, and searches the bytes of a frame instead of parsing JSON. It sleeps 0.5 ms between turns, so
           that not every frame wakes it; this is part of every latency. The note below a row has its own CPU. The row
           fails if the server closes a WebSocket.
@@ -194,13 +184,11 @@ public enum BenchmarkSuite {
     CLIENT("Benchmarks: the Java client", """
         - One Synap server with default settings except for ports (fsync each second) runs on the same machine as the
           clients. Each library opens one connection to it in the benchmark's process: Synap's client a WebSocket,
-          Lettuce the Redis protocol. The libraries are measured in turns. A figure is the median of its rounds, a ratio
-          the median of Synap's client divided by that of Lettuce. "At least" is the target: a minimum where more is
-          better, a maximum where less is better.
+          Lettuce the Redis protocol. The libraries are measured in turns.
         - **kv**: one thread calls `set` or `get` while at most 1,000 calls wait for their answers. The callback of each
           call checks its answer. Lettuce is measured with its defaults, where each call is written at once, and
           *flushed*: automatic flushing is off, and the caller flushes after 64 calls and before it has to wait. Synap's
-          client batches automatically, and its `set` has a number in the session, so that it can be repeated safely.
+          client batches automatically, and its `set` has a session sequence number for idempotent retries.
           "One by one" is the median time of a `get` that the calling thread waits for. CPU is the user and system time
           of each process.
         - **worker**: one worker processes messages of 100 bytes in batches and acknowledges them. They were published
@@ -208,11 +196,11 @@ public enum BenchmarkSuite {
           the queue must be empty at the end.
         """),
     SCALING("Benchmarks: scaling", """
-        - [Scaling](scaling.md) explains the model that these figures feed. Each is measured once, without other servers.
+        - [Scaling](../operations/scaling.md) explains the model that these figures feed. Each is measured once, without other servers.
         - **server**: one server without persistence gets keys, queues, groups and idle connections, one kind after the
           other. *Heap* is the size of the live objects after a full garbage collection, *data* is `used_memory`. The sum
           of the costs predicts both for ten times as many, which are then added and measured.
-        - **nodes**: a single server, and then one, two and three groups of three members, on this machine and without
+        - **nodes**: a single server, and then one, two and three shard groups of three members, on this machine and without
           clients. The figures are means of all nodes. CPU leaves out the JIT compilers. Connections and traffic are from
           `ss`, without the headers of TCP. Then the first leader gets 1,000 messages for a channel without subscribers.
         """),
@@ -222,18 +210,16 @@ public enum BenchmarkSuite {
           it. Steps during the warm-up, around a kill and while a sample is taken are left out.
         - Growth is the median of the last third of a process' samples after its warm-up, minus that of the first third.
         """),
-    REPLICA("Benchmarks: replicas", """
-        - Primary, replica and generator share the machine's cores. All kinds of server keep a log with an fsync each
-          second, and are measured one after the other. A replica begins with `REPLICAOF`. A figure is the median of its rounds, a
-          ratio the median of Synap divided by that of Redis. "At least" is the target: a minimum where more is better,
-          a maximum where less is better. A row fails unless the replica has the primary's keys at its end.
+    REPLICA("Benchmarks: replication lag and overhead", """
+        - Primary, replica and generator share the machine's cores. All kinds of server keep a write-ahead log with an fsync each
+          second, and are measured one after the other. A replica begins with `REPLICAOF`. A row fails unless the replica has the primary's keys at its end.
         - **lag**: an open loop sends 50,000 SETs a second. Another client sets a key every 5 ms, and reads it from the
           replica until the value is there. The lag is the time from the primary's reply to that of the replica.
         - **cost**: redis-benchmark with 50 clients, against a primary with a replica and one without. CPU is that of the
           primary alone. The replica takes its time from the same cores, which lowers the throughput too.
         - `synap bench replica` also measures the rows of [sync](benchmarks-sync.md). Their methods are described there.
         """),
-    SYNC("Benchmarks: replicas that are behind", """
+    SYNC("Benchmarks: full sync and slow replicas", """
         - Servers, rounds and ratios are as for [the replicas](benchmarks-replica.md).
         - **sync**: an empty replica copies the primary's keys while an open loop sends 20,000 requests a second, a fifth
           of them SET. The copy is measured from `REPLICAOF` until the replica answers reads. Synap sends a snapshot that
@@ -242,25 +228,36 @@ public enum BenchmarkSuite {
           figure is the greatest growth of the primary's `VmRSS`, after the same load without a replica. The note
           has the duration; `--seconds 40` makes it ten minutes.
         """),
-    CLUSTER("Benchmarks: cluster", """
-        - Three members, three nodes of the other server and the generator share the machine's cores and its disk. Each
-          syncs a write on a majority before it answers. They are measured in turns. A figure is the median of
-          its rounds, a ratio the median of Synap divided by that of the other server. "At least" is the target: a
-          minimum where more is better, a maximum where less is better. CPU is that of all three processes.
-        - Synap gets two minutes of load first, because three JVMs compile the same code on these cores. It is several
-          times slower during the first minute. The other servers get four seconds, as does Synap with `--quick`.
-        - **set**: 50 connections to the leader each set a key that does not exist to 64 bytes, and wait for the answer.
-          Synap is sent SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails
-          unless the server has all keys.
-        - Hazelcast in **set** promises less than the others: it confirms when two of its three members have the value in
-          memory, and writes nothing to disk. Each `IMap.set` goes to the member that owns the key, in Hazelcast's binary
-          client protocol. It gets 45 seconds of load first.
-        - **queue**: the row *everysec* of [the queues](benchmarks-queue.md), with a quorum queue of three members.
-          Synap agrees on each receive and each ack before it answers. RabbitMQ pushes messages, and does not answer acks.
-        - **keys**: redis-benchmark with 50 clients and 1,000,000 keys, at the leader and at a single server with an
-          fsync each second. The writes beside the reads are an open loop on four connections; their CPU time is
-          counted with that of the reads.
-        - **idle**: an empty cluster without requests, from 8 seconds after it has a leader. Memory is that of the leader.
+    CLUSTER("Benchmarks: Raft cluster", """
+        - Each cluster has three members, which share the machine's cores and its disk. A write is fsynced on a quorum
+          before it is acknowledged. CPU is that of all three processes. There is no network latency.
+        - Before a throughput row Synap gets two minutes of load, because three JIT compilers share the cores. etcd and
+          RabbitMQ get four seconds. The clusters whose turn it is not stay running.
+        - **set**: 50 connections to the leader each set a new key to 64 bytes, and wait for the reply. Synap is sent
+          SET, etcd Put over gRPC; both clients are plain sockets with one thread each. The row fails unless the server
+          has all keys. The *baseline build* is the Synap of `--against-home`.
+        - The **warm-up** in *set* is that of one fresh cluster, in windows of 4.5 seconds from its first election. The
+          figure at 30 s is the last window that has ended by then. Steady throughput is the median of the rounds or of
+          the last five windows, whichever is higher.
+        - Hazelcast, if it is among the peers, is not durable: it acknowledges when two members have the value in
+          memory. Each `IMap.set` goes to the key's owner. Its warm-up takes 45 seconds.
+        - **queue**: the row *durable* of [the queues](benchmarks-queue.md), with a quorum queue of three members. Synap
+          commits each receive and each ack before it replies. RabbitMQ pushes messages, and does not confirm acks.
+        - **failover**: the time from SIGKILL (*killed*) or SIGSTOP (*silent*) of the leader to the first committed
+          write. A write starts every 25 ms on a new connection to a surviving member, so no client timeout is included.
+          There is no other load. Election timeouts are each server's defaults. NATS has a stream with three replicas
+          and `sync_interval: always`, and the stream's leader fails.
+        - **kills**: 1,000 WebSockets on the two followers subscribe to a room that gets up to 10 events a second. The
+          leader is killed and restarted, ten times for each round. Before the next kill, the subscribers of the new
+          leader resume on the restarted member with their cursors; that is not counted as a disconnect. The row fails
+          unless each event that was acknowledged, or delivered to anyone, reaches every subscriber once and in order.
+        - **subscribers**: the leader's established TCP connections before and after 5,000 WebSockets subscribe on the
+          followers. Then each member has 1,000 subscribers. CPU includes the replication of the events, and leaves out
+          the JIT compilers.
+        - **keys** shows the cost of consensus, so durability differs: the single server syncs each second.
+          redis-benchmark has 50 clients and 1,000,000 keys. The writes beside the reads are an open loop on four
+          connections; their CPU time is counted with that of the reads.
+        - **idle**: an empty cluster without requests, from 60 seconds after its election. Memory is the leader's RSS.
         """);
 
     private final String heading;

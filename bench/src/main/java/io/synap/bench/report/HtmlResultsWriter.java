@@ -27,7 +27,7 @@ final class HtmlResultsWriter {
           .number { text-align: right; white-space: nowrap; }
           .note, summary { color: light-dark(#57606a, #adbac7); }
           summary { cursor: pointer; }
-          tr.miss, .failed { color: light-dark(#cf222e, #ff7b72); }
+          .failed { color: light-dark(#cf222e, #ff7b72); }
           pre { white-space: pre-wrap; }
           pre, code { overflow-wrap: anywhere; }
         </style>
@@ -46,29 +46,20 @@ final class HtmlResultsWriter {
     }
 
     private static String summary(BenchSuiteResults results) {
-        long met = results.metrics()
-                .filter(metric -> metric.mark() == BenchmarkMetric.Mark.PASS)
-                .count();
-        long missed = results.metrics()
-                .filter(metric -> metric.mark() == BenchmarkMetric.Mark.MISS)
-                .count();
         return results.metrics().count() + " figures"
-                + (met + missed == 0 ? "" : ", " + met + " of " + (met + missed) + " targets met")
                 + (results.failed() ? ", <span class=\"failed\">with failed rows</span>" : "");
     }
 
     private static void suite(StringBuilder html, BenchmarkSuite suite, BenchSuiteResults results) {
         html.append("<h2 id=\"%s\">%s</h2>\n".formatted(suite.id(), escape(suite.heading())));
-        html.append("<p>%s, measured with <code>%s</code>.\n"
-                .formatted(escape(results.subject()), escape(results.command())));
-        html.append("<p class=\"note\">")
-                .append(escape(results.machine().line()))
-                .append(".</p>\n");
         if (SvgBarChart.hasBars(results)) {
             html.append(SvgBarChart.render(results));
         }
         for (BenchScenarioResult row : results.rows()) {
             html.append("<h3>").append(escape(row.row())).append("</h3>\n");
+            BenchSuiteResults.Run run = results.runOf(row);
+            html.append("<p class=\"note\"><code>%s</code> on %s.</p>\n"
+                    .formatted(escape(run.command()), escape(run.machine().line())));
             switch (row) {
                 case BenchScenarioResult.Measured measured -> measured(html, BenchResultColumns.of(results), measured);
                 case BenchScenarioResult.Skipped skipped ->
@@ -87,7 +78,7 @@ final class HtmlResultsWriter {
     }
 
     private static void measured(StringBuilder html, BenchResultColumns columns, BenchScenarioResult.Measured row) {
-        table(html, columns.table(row.figures()));
+        table(html, columns.pageTable(row.figures()));
         row.notes()
                 .forEach(note ->
                         html.append("<p class=\"note\">").append(escape(note)).append("</p>\n"));
@@ -109,7 +100,7 @@ final class HtmlResultsWriter {
     }
 
     private static void line(StringBuilder html, String tag, BenchResultTable table, List<String> cells) {
-        html.append(cells.getLast().equals(BenchmarkMetric.Mark.MISS.sign()) ? "<tr class=\"miss\">" : "<tr>");
+        html.append("<tr>");
         for (int i = 0; i < cells.size(); i++) {
             html.append('<')
                     .append(tag)

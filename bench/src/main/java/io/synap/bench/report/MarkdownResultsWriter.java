@@ -3,74 +3,92 @@ package io.synap.bench.report;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Writes the results as a document for {@code docs/}. Thread-safe, no state. */
+/** Writes the results as a document for {@code docs/benchmarks}. Thread-safe, no state. */
 public final class MarkdownResultsWriter {
     /** The end of the method of every suite. */
     static final String COMMON_METHOD = """
-        - Servers that take turns do so in reverse order in every second round. The percentage after a median is its
-          spread: half the distance between the smallest and the greatest round. It needs two rounds.
-        - The table of servers below a row covers the whole row with its warm-up: the peak of resident memory (`VmHWM`),
-          the size of the data folder at the end, and the pauses in the GC log of a JVM. A faster server has done more
-          work in the same time.
+        - Servers and load generator share the machine. Settings are the defaults unless stated. Servers start empty, are
+          warmed up, and are measured in turns, in reverse order in every second round.
+        - A figure is the median of its rounds. The percentage is its spread: half the range of the rounds. Figures have two
+          significant digits, or three if the spread is small or there is one sample. A ratio is Synap divided by the peer.
+        - The resource table covers the whole row with its warm-up: peak RSS (`VmHWM`), the final size of the data folder,
+          and the pauses in the GC log. A faster server has done more work in the same time.
         """;
+
+    private static final Pattern SECTION = Pattern.compile("(?m)^## (.*)(?s:.*?)(?=^## |\\z)");
 
     private MarkdownResultsWriter() {}
 
-    /** @param chartFile the name of the chart of ratios; see {@link #charts} */
+    /** @param chartFile the name from which those of the charts are derived; see {@link #charts} */
     public static String render(BenchmarkSuite suite, BenchSuiteResults results, String chartFile) {
-        BenchResultColumns columns = BenchResultColumns.of(results);
-        StringBuilder text = new StringBuilder("# ").append(suite.heading()).append("\n\n");
-        text.append(escape(results.subject()))
-                .append(", measured with `")
-                .append(results.command().replaceAll("[`\\s]+", " "))
-                .append("`.\n\n");
-        text.append(escape(results.machine().line())).append(".\n\n");
-        if (SvgBarChart.hasBars(results)) {
-            text.append("![Ratios: throughput and server CPU](")
-                    .append(chartFile)
-                    .append(")\n\n");
-        }
+        return update("", suite, results, chartFile);
+    }
+
+    /** A page with these rows. Its other sections stay as they are, and so does that of a skipped row. */
+    static String update(String page, BenchmarkSuite suite, BenchSuiteResults results, String chartFile) {
+        Map<String, String> sections = new LinkedHashMap<>();
+        SECTION.matcher(page).results().forEach(section -> sections.put(section.group(1), section.group()));
+        sections.remove("Method");
+        results.rows().forEach(row -> sections.keySet().removeIf(name -> name.startsWith(row.row() + " with ")));
         for (BenchScenarioResult row : results.rows()) {
-            text.append("## ").append(escape(row.row())).append("\n\n");
-            switch (row) {
-                case BenchScenarioResult.Measured measured -> {
-                    table(text, columns.table(measured.figures()));
-                    measured.notes()
-                            .forEach(note ->
-                                    text.append("- ").append(escape(note)).append('\n'));
-                    text.append(measured.notes().isEmpty() ? "" : "\n");
-                    for (LineChartData curve : measured.curves()) {
-                        text.append("![%s](%s)\n\n".formatted(escape(curve.title()), file(chartFile, curve)));
-                        table(text, BenchResultTable.of(curve));
-                    }
-                    table(text, BenchResultTable.of(measured.footprints()));
-                }
-                case BenchScenarioResult.Skipped skipped ->
-                    text.append("Skipped: ").append(escape(skipped.reason())).append(".\n\n");
-                case BenchScenarioResult.Failed failed ->
-                    text.append("Failed: ").append(escape(failed.reason())).append(".\n\n");
+            if (!(row instanceof BenchScenarioResult.Skipped && sections.containsKey(row.row()))) {
+                sections.put(row.row(), section(results.only(row), chartFile));
             }
         }
-        return text.append("## Method\n\n")
-                .append(suite.method())
-                .append(COMMON_METHOD)
-                .toString();
+        return "# " + suite.heading()
+                + "\n\n"
+                + "Generated by `./synap bench`. Each row names its command, machine and date. The [method](#method)"
+                + " is at the end.\n\n"
+                + String.join("", sections.values()) + "## Method\n\n" + suite.method() + COMMON_METHOD;
+    }
+
+    private static String section(BenchSuiteResults one, String chartFile) {
+        BenchScenarioResult row = one.rows().getFirst();
+        StringBuilder text = new StringBuilder("## ").append(escape(row.row())).append("\n\n");
+        switch (row) {
+            case BenchScenarioResult.Measured measured -> {
+                table(text, BenchResultColumns.of(one).pageTable(measured.figures()));
+                if (SvgBarChart.hasBars(one)) {
+                    text.append("![Ratios: throughput and server CPU](%s)\n\n".formatted(file(chartFile, row.row())));
+                }
+                measured.notes()
+                        .forEach(note -> text.append("- ").append(escape(note)).append('\n'));
+                text.append(measured.notes().isEmpty() ? "" : "\n");
+                for (LineChartData curve : measured.curves()) {
+                    text.append("![%s](%s)\n\n".formatted(escape(curve.title()), file(chartFile, curve.id())));
+                    table(text, BenchResultTable.of(curve));
+                }
+                table(text, BenchResultTable.of(measured.footprints()));
+            }
+            case BenchScenarioResult.Skipped skipped ->
+                text.append("Skipped: ").append(escape(skipped.reason())).append(".\n\n");
+            case BenchScenarioResult.Failed failed ->
+                text.append("Failed: ").append(escape(failed.reason())).append(".\n\n");
+        }
+        return text
+                + "Measured with `%s` on %s.\n\n"
+                        .formatted(
+                                one.command().replaceAll("[`\\s]+", " "),
+                                escape(one.machine().line()));
     }
 
     /** The pictures that the document shows, by the names of their files. */
     static Map<String, String> charts(BenchSuiteResults results, String chartFile) {
         Map<String, String> charts = new LinkedHashMap<>();
-        if (SvgBarChart.hasBars(results)) {
-            charts.put(chartFile, SvgBarChart.render(results));
+        for (BenchScenarioResult row : results.rows()) {
+            if (SvgBarChart.hasBars(results.only(row))) {
+                charts.put(file(chartFile, row.row()), SvgBarChart.render(results.only(row)));
+            }
         }
-        results.curves().forEach(curve -> charts.put(file(chartFile, curve), SvgLineChart.render(curve)));
+        results.curves().forEach(curve -> charts.put(file(chartFile, curve.id()), SvgLineChart.render(curve)));
         return charts;
     }
 
-    private static String file(String chartFile, LineChartData curve) {
-        return chartFile.replaceFirst("\\.svg$", "") + "-" + curve.id().replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
+    private static String file(String chartFile, String id) {
+        return chartFile.replaceFirst("\\.svg$", "") + "-" + id.replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
     }
 
     private static void table(StringBuilder text, BenchResultTable table) {

@@ -5,18 +5,41 @@ import java.math.MathContext;
 import java.util.Locale;
 import java.util.OptionalDouble;
 
-/** Formats numbers with at least three significant digits and with thousands separators. Thread-safe, no state. */
+/** Formats numbers with the digits that their spread supports, and with thousands separators. Thread-safe, no state. */
 final class NumberFormatter {
     private NumberFormatter() {}
 
+    /** A whole number is a count, and stays exact. Any other has three significant digits. */
     static String show(double value) {
-        double size = Math.abs(value);
-        String format = size >= 100 || size == 0 ? "%,.0f" : size >= 10 ? "%.1f" : size >= 1 ? "%.2f" : "%.3f";
-        return String.format(Locale.ROOT, format, value);
+        return value == Math.rint(value) ? String.format(Locale.ROOT, "%,.0f", value) : rounded(value, 3);
     }
 
-    static String show(OptionalDouble value) {
-        return value.isPresent() ? show(value.getAsDouble()) : "–";
+    static String show(BenchSamples samples) {
+        if (samples.median().isEmpty()) {
+            return "–";
+        }
+        double median = samples.median().getAsDouble();
+        double spread = samples.spread().orElse(0);
+        return spread == 0 ? show(median) : rounded(median, digits(median, spread));
+    }
+
+    /** Three significant digits if the spread is less than one unit of the second, and otherwise two. */
+    private static int digits(double value, double spread) {
+        double size = Math.abs(value);
+        return spread * size < Math.pow(10, Math.floor(Math.log10(size)) - 1) ? 3 : 2;
+    }
+
+    private static String rounded(double value, int digits) {
+        if (!Double.isFinite(value)) {
+            return "–";
+        }
+        if (value == 0) {
+            return "0";
+        }
+
+        BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(digits));
+        int decimals = Math.max(0, digits - rounded.precision() + rounded.scale());
+        return String.format(Locale.ROOT, "%,." + decimals + "f", rounded);
     }
 
     static String showSpread(OptionalDouble spread) {
@@ -39,6 +62,6 @@ final class NumberFormatter {
     }
 
     static String showRatio(OptionalDouble ratio) {
-        return ratio.isPresent() ? String.format(Locale.ROOT, "%.2f ×", ratio.getAsDouble()) : "–";
+        return ratio.isPresent() ? rounded(ratio.getAsDouble(), 2) + " ×" : "–";
     }
 }

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 
 /**
  * Horizontal bars with the ratios to the other servers, for throughput and server CPU. A line at 1 marks the other
- * server, and a line through a bar reaches from the worst pair of rounds to the best one. Colours follow the reader's light or dark theme. Thread-safe, no state.
+ * server, and a line through a bar shows its spread. Colours follow the reader's light or dark theme. Thread-safe, no state.
  */
 public final class SvgBarChart {
     private static final int LETTER_WIDTH = 7;
@@ -140,17 +140,14 @@ public final class SvgBarChart {
         append(
                 svg,
                 "  <path class=\"spread\" d=\"M%.1f %dH%.1f\"/>\n",
-                left + ratio(metric, 0) * scale,
+                left + ratio(metric, -1) * scale,
                 y + BAR_HEIGHT / 2,
                 left + ratio(metric, 1) * scale);
     }
 
-    /** The smallest ratio of any two rounds for the fraction 0, and the greatest for 1. */
-    private static double ratio(BenchmarkMetric metric, double fraction) {
-        double theirs = metric.theirs().quantile(1 - fraction).orElse(0);
-        return theirs == 0
-                ? metric.ratio().orElse(0)
-                : metric.ours().quantile(fraction).orElse(0) / theirs;
+    /** The lower end of the ratio's spread for the side -1, and the upper end for 1. */
+    private static double ratio(BenchmarkMetric metric, int side) {
+        return metric.ratio().orElse(0) * Math.pow(1 + metric.ratioSpread(), side);
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // every caller passes a literal

@@ -29,6 +29,11 @@ public final class TextResultsWriter {
                         }
                     }
                     table(text, BenchResultTable.of(measured.footprints()));
+                    if (!results.runOf(row).machine().equals(results.machine())) {
+                        text.append(GAP + GAP)
+                                .append(results.runOf(row).machine().line())
+                                .append('\n');
+                    }
                 }
                 case BenchScenarioResult.Skipped skipped ->
                     text.append(": skipped, ").append(skipped.reason()).append('\n');

@@ -53,26 +53,22 @@ public final class ApiBenchmarkScripts {
                         () -> api.get(path).path("records").asLong());
             }
         });
-        run.time("logs.file.repeated", "a repeated request for it", () -> {
+        run.time("logs.file.repeated", "repeated analysis request", () -> {
             ApiBenchmarkContext.require(
                     api.post(analyses, request + "}").path("cached").asBoolean(), "the result was not stored");
         });
         String id = api.post(analyses, request + "}").path("id").asText();
-        run.timeGet("logs.file.result", "its stored result", analyses + "/" + id, "/result");
-        run.time("logs.file.report", "its report in HTML", () -> drain(api, analyses + "/" + id + "/export/html"));
+        run.timeGet("logs.file.result", "stored analysis result", analyses + "/" + id, "/result");
+        run.time("logs.file.report", "HTML report", () -> drain(api, analyses + "/" + id + "/export/html"));
         run.time(
                 "logs.file.explain",
-                "its explanation by rules",
+                "rule-based explanation",
                 () -> api.post(project + "/explain", "{\"ai\":\"off\"}"));
         for (int round = 0; round < run.rounds(); round++) {
             api.post(analyses, "{\"refresh\":true}");
             long start = System.nanoTime();
             api.post(analyses, "{\"refresh\":true}");
-            run.add(
-                    "logs.file.accepted",
-                    "one more is accepted while others run",
-                    "ms",
-                    (System.nanoTime() - start) / 1e6);
+            run.add("logs.file.accepted", "analysis submission under load", "ms", (System.nanoTime() - start) / 1e6);
         }
     }
 
@@ -172,7 +168,7 @@ public final class ApiBenchmarkScripts {
             publish.run(0);
             work.run(0);
         });
-        run.timeGet("logs.jobs.history", "a page of their history", "/api/v1/jobs/runs", "/data/0");
+        run.timeGet("logs.jobs.history", "a page of the job history", "/api/v1/jobs/runs", "/data/0");
     }
 
     /** Lists that grow with their content: patterns, projects, and the metrics of queues. */
@@ -193,7 +189,7 @@ public final class ApiBenchmarkScripts {
         run.add("lists.pattern.cpu", "a line with a pattern of its own, just after the start", "µs CPU/line", cpu);
         run.add(
                 "lists.pattern.heap",
-                "the heap of such a pattern",
+                "heap per pattern",
                 "bytes",
                 run.server().metric("synap_logs_worker_memory_bytes") / found);
         run.timeGet("lists.patterns", "a page of " + grouped(patterns) + " patterns", project + "/patterns", "/data/0");

@@ -67,7 +67,7 @@ public final class ClientLibraryBenchmark implements BenchmarkScenario {
             double single =
                     new PipelinedCallLoad(new PipelinedCallLoad.Plan(false, KEYS, 1), driver).oneByOne(SINGLE_CALLS);
             if (kept) {
-                env.versusPeers(PREFIX + "single.time", "GET, one by one", "µs").add(side.name(), single);
+                env.versusPeers(PREFIX + "single.time", "GET, sequential", "µs").add(side.name(), single);
                 env.say("%-16s one by one %.1f µs", side.name(), single);
             }
         }

@@ -73,7 +73,8 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
             env.versusPeers(work.id() + ".throughput", work.title(), "op/s").add(name, cost.perSecond());
             env.versusPeers(work.id() + ".cpu", work.title(), "µs CPU/op").add(name, cost.serverMicros());
             if (work.besideWrites()) {
-                env.versusPeers(WRITES_P99, "those SETs, p99", "ms").add(name, writesP99);
+                env.versusPeers(WRITES_P99, "latency of the concurrent SETs, p99", "ms")
+                        .add(name, writesP99);
             }
         }
         env.say("%-13s %s: %,.0f/s", name, work.title(), cost.perSecond());

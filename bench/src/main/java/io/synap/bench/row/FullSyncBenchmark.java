@@ -30,8 +30,8 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         BenchWorkloadSettings settings = env.settings();
         BenchSampleCollector size =
-                env.own("replica.sync.size", "size of the copy", "MB").unguarded();
-        BenchSampleCollector snapshot = metric(env, "snapshot", "snapshot taken in", "s");
+                env.own("replica.sync.size", "full sync size", "MB").unguarded();
+        BenchSampleCollector snapshot = metric(env, "snapshot", "snapshot duration", "s");
         BenchSampleCollector transfer =
                 env.own("replica.sync.transfer", "transfer", "MB/s").unguarded();
         for (BenchServerProvider source : env.sourceTurns(0)) {
@@ -69,9 +69,9 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
         Copy copy = window.result();
         replica.awaitSameAs(primary);
         BenchmarkSanityChecks.requireLoaded(replica.server(), env.settings().keys());
-        metric(env, "seconds", "replica answers after", "s").add(primary.name(), copy.seconds());
-        metric(env, "steady", "primary without a copy, p99", "ms").add(primary.name(), steady);
-        metric(env, "during", "primary during the copy, p99", "ms").add(primary.name(), during);
+        metric(env, "seconds", "time to first read on the replica", "s").add(primary.name(), copy.seconds());
+        metric(env, "steady", "primary without full sync, p99", "ms").add(primary.name(), steady);
+        metric(env, "during", "primary during full sync, p99", "ms").add(primary.name(), during);
         metric(env, "stretch", "during / without, p99", "×").add(primary.name(), during / steady);
         env.say("%s: p99 %.2f ms, %.2f ms during %s", primary.name(), steady, during, copy);
         return copy;

@@ -35,7 +35,7 @@ public final class KeyspaceGrowthBenchmark implements BenchmarkScenario {
         }
     }
 
-    private static final Measure MEMORY = new Measure("memory", "resident memory for each key", "bytes", true);
+    private static final Measure MEMORY = new Measure("memory", "RSS per key", "bytes", true);
     private static final Measure GET = new Measure("get-cpu", "GET, pipeline 16", "µs CPU/op", false);
     private static final Measure SET = new Measure("set-cpu", "SET, pipeline 16", "µs CPU/op", false);
 

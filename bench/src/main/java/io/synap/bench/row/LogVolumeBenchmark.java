@@ -117,9 +117,9 @@ public final class LogVolumeBenchmark {
         BenchRespClient.run(run.server().port(), "SAVE");
         double index = run.server().metric("synap_logs_index_bytes");
         double disk = index + newestSnapshotBytes();
-        run.add("logs.size.text", "a line as it is sent", "bytes", (double) textBytes / lines);
-        run.add("logs.size.records", "its record in memory", "bytes", (double) stat("/records/bytes") / lines);
-        run.add("logs.size.index", "its share of the index", "bytes", index / lines);
+        run.add("logs.size.text", "raw line size", "bytes", (double) textBytes / lines);
+        run.add("logs.size.records", "memory per line", "bytes", (double) stat("/records/bytes") / lines);
+        run.add("logs.size.index", "index size per line", "bytes", index / lines);
         run.add("logs.size.disk", "on disk: snapshot and index", "bytes", disk / lines);
     }
 

@@ -61,7 +61,7 @@ public final class RestartBenchmark implements BenchmarkScenario {
         Path folder = env.newFolder(source);
         try (BenchServer server = env.launch(source, options(source, folder))) {
             long answered = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
-            env.versusRedis("restart.empty", "empty start to first answer", "ms")
+            env.versusRedis("restart.empty", "cold start to first reply", "ms")
                     .add(server.name(), (answered - server.startedNanos()) / MILLI);
         }
         env.children().delete(folder);

@@ -50,10 +50,10 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
         double p999 = latency.getValueAtPercentile(99.9) / NANOS_PER_MILLI;
         double max = latency.getMaxValue() / NANOS_PER_MILLI;
         String id = "ws.room-1000.";
-        env.own(id + "p50", "append to arrival, p50", "ms").add(p50);
-        env.own(id + "p99", "append to arrival, p99", "ms").add(p99);
-        env.own(id + "p999", "append to arrival, p99.9", "ms").unguarded().add(p999);
-        env.own(id + "max", "append to arrival, longest", "ms").unguarded().add(max);
+        env.own(id + "p50", "delivery latency, p50", "ms").add(p50);
+        env.own(id + "p99", "delivery latency, p99", "ms").add(p99);
+        env.own(id + "p999", "delivery latency, p99.9", "ms").unguarded().add(p999);
+        env.own(id + "max", "delivery latency, max", "ms").unguarded().add(max);
         env.own(id + "lost", "lost deliveries", "deliveries").add((double) outcome.lost());
         env.own(id + "cpu", "append and deliver", "µs CPU/delivery").add(cost.serverMicros());
         generatorMicros = Math.min(generatorMicros, cost.generatorMicros());

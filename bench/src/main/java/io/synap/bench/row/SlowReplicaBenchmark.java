@@ -52,7 +52,7 @@ public final class SlowReplicaBenchmark implements BenchmarkScenario {
             if (rate < BYTES_PER_SECOND / 2.0) {
                 throw new MeasurementException("the replica has read only %.0f bytes a second".formatted(rate));
             }
-            env.own("replica.slow.growth", "growth of the primary", "MiB")
+            env.own("replica.slow.growth", "RSS growth of the primary", "MiB")
                     .unguarded()
                     .add((window.result() - beforeKib) / 1024.0);
             env.note(

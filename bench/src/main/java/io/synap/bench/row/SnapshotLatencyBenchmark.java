@@ -89,7 +89,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
             metric(env, "during", percentile, rate + " in snapshot", "ms").add(server.name(), with);
             metric(env, "stretch", percentile, "in snapshot / steady", "×").add(server.name(), with / without);
         }
-        env.versusRedis("snapshot.seconds", "snapshot taken in", "s")
+        env.versusRedis("snapshot.seconds", "snapshot duration", "s")
                 .unguarded()
                 .add(server.name(), window.result());
         judgeGenerator(env, server, steady);

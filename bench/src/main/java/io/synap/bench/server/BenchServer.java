@@ -168,7 +168,7 @@ public final class BenchServer implements AutoCloseable {
                 .isPresent();
     }
 
-    private boolean stop(ChildProcess process) {
+    private boolean stop(ChildProcess process, Duration timeout) {
         if (process.isAlive()) {
             try {
                 residentKibMax = ProcFsReader.residentKibMax(pid.orElse(process.pid()));
@@ -176,7 +176,7 @@ public final class BenchServer implements AutoCloseable {
                 residentKibMax = 0;
             }
         }
-        return process.stop(STOP_TIMEOUT);
+        return process.stop(timeout);
     }
 
     /** The value of a line in Synap's {@code /metrics}; the series is its name with labels, exactly as shown there. */
@@ -213,15 +213,20 @@ public final class BenchServer implements AutoCloseable {
      * stop.
      */
     public void stopCleanly() {
-        if (child.isPresent() && !stop(child.get())) {
+        if (child.isPresent() && !stop(child.get(), STOP_TIMEOUT)) {
             throw new MeasurementException(name + " did not stop within " + STOP_TIMEOUT.toSeconds() + " s");
         }
     }
 
     @Override
     public void close() {
-        child.ifPresent(this::stop);
-        others.forEach(BenchServer::close);
+        // The members of a cluster would hand over to each other, and their data is not needed.
+        close(others.isEmpty() ? STOP_TIMEOUT : Duration.ZERO);
+    }
+
+    private void close(Duration timeout) {
+        child.ifPresent(process -> stop(process, timeout));
+        others.forEach(other -> other.close(timeout));
         Runnable action = onClose;
         onClose = () -> {};
         action.run();

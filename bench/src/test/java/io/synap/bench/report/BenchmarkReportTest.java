@@ -72,7 +72,8 @@ class BenchmarkReportTest {
 
         assertThat(folder.resolve("index.html"))
                 .content()
-                .contains("Benchmarks: queues", "Benchmarks: keys", "2 of 3 targets met", "±3 %");
+                .contains("Benchmarks: queues", "Benchmarks: key-value store", "±3 %")
+                .doesNotContain("✓", "✗");
         assertThat(folder.resolve("kv.html")).content().doesNotContain("Benchmarks: queues");
     }
 
@@ -88,6 +89,42 @@ class BenchmarkReportTest {
         MachineInfo larger = new MachineInfo("Some CPU", 16, "", "", "", "", "");
         assertThatThrownBy(() -> first.updatedBy(new BenchSuiteResults(larger, "", List.of())))
                 .hasMessageContaining("different machines");
+    }
+
+    @Test
+    void aRowKeepsItsOwnDateWhenAnotherIsMeasuredAgain() throws IOException {
+        MachineInfo later = new MachineInfo("Some CPU", 2, "", "", "", "", "2026-03-04");
+        BenchSuiteResults again = new BenchSuiteResults(
+                later, "again", List.of(new BenchScenarioResult.Measured("restart", List.of(), List.of())));
+        Path page = folder.resolve("benchmarks.md");
+        BenchmarkReport both = report(BenchmarkSuite.KV, ExampleResults.results());
+        both.writeManual(folder);
+
+        report(BenchmarkSuite.KV, again).writeManual(folder);
+
+        String updated = Files.readString(page);
+        assertThat(updated)
+                .containsPattern("## p64[^#]*2,000,000[^#]*2026-01-02.\\s+## restart[^#]*2026-03-04")
+                .containsOnlyOnce("## Method")
+                .doesNotContain("- a note");
+
+        // Combining the stored results gives the same page.
+        both.add(BenchmarkSuite.KV, again);
+        both.writeJson(folder.resolve("kv.json"));
+        BenchmarkReport stored = new BenchmarkReport();
+        stored.read(folder);
+        stored.writeMarkdown(page);
+        assertThat(page).hasContent(updated);
+    }
+
+    @Test
+    void figuresAreRoundedToTheirSpread() {
+        assertThat(NumberFormatter.show(BenchSamples.of(150_000, 171_435, 198_000)))
+                .isEqualTo("170,000");
+        assertThat(NumberFormatter.show(BenchSamples.of(170_000, 171_435, 172_000)))
+                .isEqualTo("171,000");
+        assertThat(NumberFormatter.show(BenchSamples.of(0.9, 0.998, 1.1))).isEqualTo("1.0");
+        assertThat(NumberFormatter.show(BenchSamples.of(580_113))).isEqualTo("580,113");
     }
 
     @Test
@@ -107,7 +144,7 @@ class BenchmarkReportTest {
                         "Failed: \\<script> # \\[a\\](b).",
                         "| a\\|b |",
                         "](benchmarks-latency-p99.svg)",
-                        "| synap | 200 | 3.0 | 4 | 10.0 | 5.00 |");
+                        "| synap | 200 | 3.0 | 4 | 10 | 5 |");
         assertThat(folder.resolve("benchmarks-latency-p99.svg")).content().doesNotContain("<script");
     }
 

@@ -16,10 +16,10 @@ class ReportFormatsTest {
     @Test
     void consoleTableIsAligned() {
         assertThat(TextResultsWriter.render(ExampleResults.results())).isEqualTo("""
-              figure                      unit            ours          Redis   ratio  at least
+              metric                      unit           Synap          Redis   ratio    target
             p64
-              SET, pipeline 64            op/s       2,000,000  ±3 %  800,000  2.50 ×  ≥ 2.00 ×  ✓
-              SET, pipeline 64            µs CPU/op      0.650           1.00  0.65 ×  ≤ 0.60 ×  ✗
+              SET, pipeline 64            op/s       2,000,000  ±3 %  800,000   2.5 ×  ≥ 2.00 ×  ✓
+              SET, pipeline 64            µs CPU/op      0.650              1  0.65 ×  ≤ 0.60 ×  ✗
             restart
               empty start <first answer>  ms               612              –       –   ≤ 1,500  ✓
                 a note
@@ -32,18 +32,17 @@ class ReportFormatsTest {
     @Test
     void severalPeersAreNamedInTheLines() {
         assertThat(TextResultsWriter.render(ExampleResults.amongSeveral())).isEqualTo("""
-              figure                                    unit      ours   theirs    ratio  at least
+              metric                                    unit     Synap     peer  ratio  target
             everysec
-              publish, receive, ack vs RabbitMQ quorum  msg/s  400,000   20,000  20.00 ×
-              publish, receive, ack vs NATS JetStream   msg/s  400,000  100,000   4.00 ×
-              queue.memory.bytes                        unit       171        –        –     ≤ 180  ✓
+              publish, receive, ack vs RabbitMQ quorum  msg/s  400,000   20,000   20 ×
+              publish, receive, ack vs NATS JetStream   msg/s  400,000  100,000  4.0 ×
+              queue.memory.bytes                        unit       171        –      –   ≤ 180  ✓
             Some CPU, 2 cores, Linux 6.1, JDK Temurin 25.0.3, Redis 7.0.15, data on ext4, 2026-01-02
             """);
         assertThat(SvgBarChart.render(ExampleResults.amongSeveral()))
                 .contains("Throughput, each peer = 1 (longer is better)", "publish, receive, ack vs NATS JetStream");
         assertThat(MarkdownResultsWriter.render(BenchmarkSuite.QUEUE, ExampleResults.amongSeveral(), "queues.svg"))
-                .startsWith("# Benchmarks: queues\n\n"
-                        + "Synap compared with RabbitMQ quorum, NATS JetStream on the same machine");
+                .contains("| publish, receive, ack vs RabbitMQ quorum |");
     }
 
     @Test
@@ -56,9 +55,9 @@ class ReportFormatsTest {
         String document = MarkdownResultsWriter.render(BenchmarkSuite.KV, ExampleResults.results(), "benchmarks.svg");
 
         assertThat(document)
-                .startsWith("# Benchmarks: keys\n")
-                .contains("`./synap bench kv`", "![Ratios: throughput and server CPU](benchmarks.svg)")
-                .contains("| SET, pipeline 64 | op/s | 2,000,000 | ±3 % | 800,000 |  | 2.50 × | ≥ 2.00 × | ✓ |\n")
+                .startsWith("# Benchmarks: key-value store\n")
+                .contains("`./synap bench kv`", "![Ratios: throughput and server CPU](benchmarks-p64.svg)")
+                .contains("| SET, pipeline 64 | op/s | 2,000,000 | ±3 % | 800,000 |  | 2.5 × |\n")
                 .contains("- a note\n", "Skipped: wrk is not installed.\n", "Failed: error reply: ERR full.\n")
                 .contains("## Method\n");
     }
@@ -71,7 +70,7 @@ class ReportFormatsTest {
                 List.of(new BenchScenarioResult.Skipped("queue", "no queues")));
 
         assertThat(MarkdownResultsWriter.render(BenchmarkSuite.WEBSOCKET, alone, "ws.svg"))
-                .startsWith("# Benchmarks: WebSockets\n\nSynap alone, measured with `./synap bench ws`.\n")
+                .startsWith("# Benchmarks: WebSockets\n")
                 .doesNotContain(".svg");
     }
 
