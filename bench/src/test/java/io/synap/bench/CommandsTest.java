@@ -42,6 +42,7 @@ class CommandsTest {
         CommandLine commands = BenchMain.commandLine().setErr(new PrintWriter(errors));
 
         assertThat(commands.execute("queue", "--alone", "--rows", "everyday")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(errors.toString()).contains("unknown row everyday; the rows are [everysec, always, memory, depth]");
+        assertThat(errors.toString())
+                .contains("unknown row everyday; the rows are [durable, everysec, always, memory, depth]");
     }
 }
