@@ -203,3 +203,92 @@ exercise_rooms_and_queues() (
     } >&3
     wait_until 10 gone "$reader" || kill "$reader"
 )
+
+# --- the cache of cluster members ------------------------------------------------------------------------
+
+# Most code of a member runs once per Raft entry, so the JVM needs minutes to find it hot. Member n1 of a local cluster is
+# restarted to record its profile: it recovers its data, follows, and then leads.
+make_cluster_cache() (
+    [[ ${SYNAP_AOT:-on} != off ]] || return 0
+    [[ -w $program ]] || fail "no permission to write the start-up caches into $program"
+    note "training on a local cluster of three members, which takes a few minutes …"
+    choose_jvm_flags
+    cache=$program/synap-cluster.aot folder=$(mktemp -d) cluster='' member=''
+    trap 'kill $cluster $member 2>/dev/null || true; wait; rm -rf "$folder" "$cache.$$"*' EXIT
+    touch "$folder"/{began,out,cluster}
+    # shellcheck disable=SC2206 # options are words
+    java=("$java_home/bin/java" "${jvm_flags[@]}" ${SYNAP_JAVA_OPTS:-} -cp "$server_jar")
+    unset "${!SYNAP_@}"
+    if ! train_member; then
+        tail -qn 5 "$folder"/{cluster,out} >&2
+        fail "no start-up cache could be made; the last output of the trial cluster is above"
+    fi
+    [[ ! $server_jar -nt $folder/began ]] || fail "no start-up cache was made, because the build has changed meanwhile"
+    name_jdk
+    printf '%s\n' "$jdk_name" >"$cache.jdk"
+    mv "$cache.$$" "$cache"
+)
+
+# Sets cluster and member to the ids of its running processes.
+train_member() {
+    local first http resp settings=(--http-port 0 --resp-port 0 --set memory.max=64mb)
+    "${java[@]}" -XX:TieredStopAtLevel=1 io.synap.server.SynapMain cluster local --data "$folder" --restart-after 1h \
+        "${settings[@]}" >"$folder/cluster" 2>&1 &
+    cluster=$!
+    wait_until 180 ready_or_gone "$folder/cluster" "$cluster" &&
+        [[ $(<"$folder/cluster") =~ n1\ http=[^\ ]*\ resp=[^\ ]*:([0-9]+)\ pid=([0-9]+) ]] || return 1
+    first=${BASH_REMATCH[2]}
+    fill '' "${BASH_REMATCH[1]}" && kill "$first" && wait_until 60 gone "$first" || return 1
+
+    # Only compiled methods get a profile. Lower thresholds save most of the entries that this would take.
+    "${java[@]}" -XX:AOTCacheOutput="$cache.$$" -XX:CompileCommand=CompileThresholdScaling,{org.apache.ratis,io.synap.replication}.'*::*',0.1 \
+        io.synap.server.SynapMain server --config "$folder/cluster.yml" --data "$folder/n1" "${settings[@]}" \
+        --set cluster.node=n1 --set replication.secret_file="$folder/replication.secret" >"$folder/out" 2>&1 &
+    member=$!
+    wait_until 180 ready_or_gone "$folder/out" "$member" &&
+        [[ $(grep '^ready' "$folder/out") =~ http=[^\ ]*:([0-9]+)\ resp=[^\ ]*:([0-9]+) ]] || return 1
+    http=${BASH_REMATCH[1]} resp=${BASH_REMATCH[2]}
+    wait_until 60 http_succeeds "$http" GET /health/ready '' &&
+        write_entries "$resp" following &&
+        wait_until 10 http_succeeds "$http" POST /api/v1/cluster/drain '{"to":"n1"}' &&
+        wait_until 60 http_succeeds "$http" PUT /api/v1/kv/k '{"value":"v"}' &&
+        exercise "$http" "$resp" >/dev/null &&
+        write_entries "$resp" leading || return 1
+    kill "$member" "$cluster"
+    wait_until 300 gone "$member" || { kill -KILL "$member" && return 1; }
+    cluster='' member=''
+    [[ -s $cache.$$ ]]
+}
+
+# Whether port $1 answers method $2 on path $3 with body $4 with a success.
+http_succeeds() (
+    exec 3<>"/dev/tcp/127.0.0.1/$1" || return 1
+    printf '%s %s HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s' "$2" "$3" "${#4}" "$4" >&3
+    read -rt 30 _ status _ <&3 && [[ $status == 2* ]]
+)
+
+# Sends port $1 some large entries, and 1,500 small ones that each wait for the one before. $2 names a queue.
+write_entries() (
+    exec 3<>"/dev/tcp/127.0.0.1/$1" || return 1
+    value=$(printf '%064d' 0)
+    seq -f $'*3\r\n$3\r\nSET\r\n$8\r\nkey:%04.0f\r\n$64\r\n'"$value"$'\r' 1 9999 >&3 && skip_replies 9999 || return 1
+    printf 'QCREATE %s\r\n' "$2" >&3 && skip_replies 1 || return 1
+    for ((round = 1; round <= 300; round++)); do
+        for command in "SET key:$round $value" "QPUBLISH $2 $value" "QRECEIVE $2 trial" "QACK $2 $round-1" "XADD events * data $value"; do
+            printf '%s\r\n' "$command" >&3 && skip_replies 1 || return 1
+        done
+    done
+)
+
+# Reads $1 replies, whose values have no line breaks. Fails at an error.
+skip_replies() {
+    local left line
+    for ((left = $1; left > 0; left--)); do
+        IFS=$'\r' read -rt 60 line _ <&3 || return 1
+        case $line in
+            -*) note "the trial cluster answered $line" && return 1 ;;
+            '$'[0-9]*) read -rt 60 _ <&3 || return 1 ;;
+            '*'[0-9]*) left=$((left + ${line#?})) ;;
+        esac
+    done
+}
