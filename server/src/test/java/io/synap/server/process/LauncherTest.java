@@ -1,13 +1,13 @@
 package io.synap.server.process;
 
-import java.time.Instant;
-import java.nio.file.attribute.FileTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -147,30 +147,37 @@ final class LauncherTest {
                 .isEqualTo(usedCores == null ? List.of() : List.of("-XX:ActiveProcessorCount=" + usedCores));
     }
 
-@Test void onlyMembersUseTheClusterCacheAndOnlyWhileItIsCurrent() throws Exception {
-simulate(16_384, 2);
-String jdk = folder.resolve("jdk").toString();
-Map<String, String> plain = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on");
-Map<String, String> member = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on", "SYNAP_CLUSTER_ENABLED", "true");
-String name = "synap-cluster.aot";
-Path cache = Files.createFile(installed.resolve("server/target/" + name));
-Files.setLastModifiedTime(cache, FileTime.from(Instant.now().plusSeconds(60)));
-Files.writeString(cache.resolveSibling(name + ".jdk"), jdk + "\n");
-Files.writeString(folder.resolve("config.yml"), "cluster:\n  # enabled: true\n  node: a\nauth:\n  enabled: true\n");
+    @Test
+    void onlyMembersUseTheClusterCacheAndOnlyWhileItIsCurrent() throws Exception {
+        simulate(16_384, 2);
+        String jdk = folder.resolve("jdk").toString();
+        Map<String, String> plain = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on");
+        Map<String, String> member = Map.of("JAVA_HOME", jdk, "SYNAP_AOT", "on", "SYNAP_CLUSTER_ENABLED", "true");
+        String name = "synap-cluster.aot";
+        Path cache = Files.createFile(installed.resolve("server/target/" + name));
+        Files.setLastModifiedTime(cache, FileTime.from(Instant.now().plusSeconds(60)));
+        Files.writeString(cache.resolveSibling(name + ".jdk"), jdk + "\n");
+        Files.writeString(
+                folder.resolve("config.yml"), "cluster:\n  # enabled: true\n  node: a\nauth:\n  enabled: true\n");
 
-assertThat(run(plain, "server")).doesNotContain(name).endsWith("[0]");
-assertThat(run(member, "server", "--set=cluster.enabled=false")).doesNotContain(name);
-assertThat(run(member, "server")).contains(name);
-assertThat(run(plain, "cluster", "local")).contains(name);
-assertThat(run(plain, "server", "--set", "cluster.enabled=true")).contains(name);
-for (String settings : List.of("cluster:\n  node: a\n\n# on\n  enabled: true", "cluster.enabled: true", "cluster: {enabled: true}")) {
-Files.writeString(folder.resolve("member.yml"), settings);
-assertThat(run(plain, "server", "--config", "member.yml")).as(settings).contains(name);
-}
-Files.setLastModifiedTime(cache, FileTime.fromMillis(0));
-assertThat(run(member, "server")).doesNotContain(name);
-assertThat(run(plain, "aot", "--clutser")).contains("aot takes only --cluster").endsWith("[1]");
-}
+        assertThat(run(plain, "server")).doesNotContain(name).endsWith("[0]");
+        assertThat(run(member, "server", "--set=cluster.enabled=false")).doesNotContain(name);
+        assertThat(run(member, "server")).contains(name);
+        assertThat(run(plain, "cluster", "local")).contains(name);
+        assertThat(run(plain, "server", "--set", "cluster.enabled=true")).contains(name);
+        for (String settings : List.of(
+                "cluster:\n  node: a\n\n# on\n  enabled: true", "cluster.enabled: true", "cluster: {enabled: true}")) {
+            Files.writeString(folder.resolve("member.yml"), settings);
+            assertThat(run(plain, "server", "--config", "member.yml"))
+                    .as(settings)
+                    .contains(name);
+        }
+        Files.setLastModifiedTime(cache, FileTime.fromMillis(0));
+        assertThat(run(member, "server")).doesNotContain(name);
+        assertThat(run(plain, "aot", "--clutser"))
+                .contains("aot takes only --cluster")
+                .endsWith("[1]");
+    }
 
     @Test
     void aCpuQuotaLimitsTheCores() throws Exception {
