@@ -92,7 +92,7 @@ public enum BenchmarkSuite {
         - Clients: Synap and Redis use the same plain RESP connection and commands, NATS `io.nats:jnats`.
         - **append**: `XADD room * data <100 bytes>` in pipelines of 16 to one room, fsync each second. NATS JetStream:
           file storage with `sync_interval: 1s`, 16 outstanding acks.
-        - **Kafka** is one process in KRaft mode, with the JVM options of its start script, and 12 seconds to warm up. The
+        - **Kafka** is one process in KRaft mode, with the JVM options of its start script, and 12 to 60 s of warm-up. The
           topic has one partition, because a room has one order. The client is a plain connection with Kafka's protocol.
           It sends the 16 events as one record batch with `acks=all`, without compression or idempotence. A fetch
           returns one batch of 100, which Kafka sends from its file without decoding it.

@@ -29,6 +29,11 @@ final class KafkaLauncher extends JarServerLauncher {
     }
 
     @Override
+    public Duration warmUp() {
+        return Duration.ofSeconds(30);
+    }
+
+    @Override
     public BenchServer launch(ServerLaunchOptions options) throws IOException, InterruptedException {
         int port = FreePort.find();
         String file = Files.writeString(
