@@ -47,7 +47,7 @@ export default async function setup(project: TestProject): Promise<() => Promise
   ];
   const settings = ['--set', 'logs.webhook_hosts=127.0.0.1', '--set', 'replay.allowed_hosts=127.0.0.1'];
   // The recipe of the outage and the screenshots start their own servers.
-  const hasOwnServers = process.env.OUTAGE_FOLDER || project.config.mode === 'screenshots';
+  const hasOwnServers = process.env.OUTAGE_FOLDER || project.vite.config.mode === 'screenshots';
   const server = hasOwnServers ? undefined : await startServer({ args: settings });
   const { url = 'http://127.0.0.1', respPort = 0 } = server ?? {};
   const browser = await chromium.launchServer({ executablePath, args, host: '127.0.0.1' });
