@@ -7,7 +7,7 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
 /** Prints the log of the Java client as notes, such as that a subscription has lost its connection. Thread-safe. */
-final class ClientLogPrinter extends Handler {
+public final class ClientLogPrinter extends Handler {
     /** Held, because a logger without a reference loses its handlers. */
     private static final Logger CLIENT = Logger.getLogger("io.synap.client");
 
@@ -18,7 +18,7 @@ final class ClientLogPrinter extends Handler {
     }
 
     /** Replaces Java's own output, once. */
-    static synchronized void install() {
+    public static synchronized void install() {
         if (CLIENT.getUseParentHandlers()) {
             CLIENT.setUseParentHandlers(false);
             CLIENT.addHandler(new ClientLogPrinter(System.err));

@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.cli.command.ClientLogPrinter;
 import io.synap.server.cli.LocalClusterSupervisor.MemberSpec;
 import io.synap.server.cli.demo.DemoShop;
 import java.io.IOException;
@@ -70,6 +71,7 @@ final class DemoCommand implements Callable<Integer> {
 
         @Override
         public void onReady(LocalClusterSupervisor cluster) throws IOException, InterruptedException {
+            ClientLogPrinter.install();
             cluster.printMembers();
             System.out.println("loading the shop's last hour");
             DemoShop shop = new DemoShop(
