@@ -44,6 +44,7 @@ class ClusterRespFailoverTest {
                 folder,
                 "tls.resp=true",
                 "tls.http=true",
+                "tls.replication=true",
                 "replication.secret_file=" + Files.writeString(folder.resolve("secret"), "known to the members only"),
                 "tls.certificate=" + authority.file("server.crt"),
                 "tls.key=" + authority.file("server.key"),

@@ -1,5 +1,7 @@
 package io.synap.server.core.security;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -69,4 +71,23 @@ public interface Authenticator {
      * @return fails with WRONG_CREDENTIALS, or with OVERLOADED if too many clients log in at once
      */
     CompletionStage<ClientIdentity> login(String user, String password, String address);
+
+    /** Verifies the credentials of AUTH in the Redis protocol. Completes on another thread if a password hash has to be computed. */
+    default CompletableFuture<ClientIdentity> verifyAuth(String user, String password, String address) {
+        ClientIdentity guest = guest();
+        if (guest.isValid()) {
+            // Without users, the default user has no password, so that every password is accepted.
+            return isDefaultUser(user)
+                    ? CompletableFuture.completedFuture(guest)
+                    : CompletableFuture.failedFuture(new SynapException(ErrorCode.WRONG_CREDENTIALS));
+        }
+        try {
+            ClientIdentity known = identify(user, password, address);
+            return known == null
+                    ? login(user, password, address).toCompletableFuture()
+                    : CompletableFuture.completedFuture(known);
+        } catch (SynapException unknown) {
+            return CompletableFuture.failedFuture(unknown);
+        }
+    }
 }

@@ -132,7 +132,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private void awaitLeader(RespCommandContext call) {
         CompletionStage<Void> registered = hub.registeredWithLeader();
         if (registered != null) {
-            call.connection().route().confirmAfter(registered);
+            call.connection().subscriptions().confirmAfter(registered);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp;
 
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;

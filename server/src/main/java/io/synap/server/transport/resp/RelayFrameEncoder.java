@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     RelayFrameEncoder(RespConnection connection, RespClientState.ReplyMode replyMode) {
         this.connection = connection;
         this.replyMode = replyMode;
-        this.session = RelayCheckpoint.Session.of(connection.client());
+        this.session = connection.client().session();
     }
 
     /** No further request may start. The member gets them back when the others have their replies. */
@@ -77,7 +78,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
             return false;
         }
         RelayCheckpoint.Session before = session;
-        session = RelayCheckpoint.Session.of(connection.client());
+        session = connection.client().session();
         hasWritten = false;
         answeredBytes = answered;
         flags = present;

@@ -5,6 +5,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

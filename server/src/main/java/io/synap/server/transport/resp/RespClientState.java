@@ -6,6 +6,7 @@ import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -298,6 +299,19 @@ public final class RespClientState implements AccessControl.Client {
             case SKIP -> replyMode = ReplyMode.ON;
         }
         return true;
+    }
+
+    RelayCheckpoint.Session session() {
+        return new RelayCheckpoint.Session(resp3, database, name, libraryName, libraryVersion, login);
+    }
+
+    /** Copies all but the login, which has to be verified. */
+    void restore(RelayCheckpoint.Session session) {
+        resp3 = session.resp3();
+        database = session.database();
+        name = session.name();
+        libraryName = session.libraryName();
+        libraryVersion = session.libraryVersion();
     }
 
     /** Restores the state of a new connection. */

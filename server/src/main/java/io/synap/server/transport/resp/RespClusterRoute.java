@@ -12,6 +12,8 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.transport.resp.relay.RelayCheckpoint;
+import io.synap.server.transport.resp.relay.RespUpstream;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads, all behind a fence. The rest goes
  * to the leader through a {@link RespUpstream}. A request is executed here only when the upstream has answered all earlier ones.
  */
-public final class RespClusterRoute {
+public final class RespClusterRoute implements RespUpstream.Downstream {
     /** The outcome for a request. */
     enum Decision {
         /** It goes to the dispatcher, which can still ask for an upstream. */
@@ -199,6 +201,10 @@ public final class RespClusterRoute {
             }
             attached = true;
             connection.loop().access().readAt(fenceMillis);
+            if (kind == Kind.BLOCKING_READ) {
+                // The time of this fence is too old for the requests that wait behind it.
+                fencedBytes = NOT_FENCED;
+            }
         }
         client.runsOnMember(true);
         return Decision.DISPATCH;
@@ -237,13 +243,13 @@ public final class RespClusterRoute {
     }
 
     /** Holds the output until the leader knows a change of the subscriptions. */
-    public void confirmAfter(CompletionStage<?> registered) {
+    void confirmAfter(CompletionStage<?> registered) {
         connection.output().pause();
         var _ = registered.whenCompleteAsync(
                 (_, failure) -> {
                     if (failure == null) {
                         connection.output().unpause();
-                        connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+                        resume();
                     } else {
                         connection.abort();
                     }
@@ -324,11 +330,27 @@ public final class RespClusterRoute {
         return upstream == null ? 0 : upstream.unansweredBytes();
     }
 
-    void reached(RelayCheckpoint checkpoint) {
+    @Override
+    public void write(ByteBuf output) {
+        connection.output().push(output);
+    }
+
+    @Override
+    public void resume() {
+        connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+    }
+
+    @Override
+    public void failed(Throwable fault) {
+        connection.failed(fault);
+    }
+
+    @Override
+    public void reached(RelayCheckpoint checkpoint) {
         repeats = 0;
         RelayCheckpoint.Session session = checkpoint.session();
         if (session != null) {
-            session.copyTo(client);
+            client.restore(session);
             if (!session.login().equals(client.login())) {
                 login(session.login().getFirst(), session.login().getLast());
             }
@@ -350,7 +372,12 @@ public final class RespClusterRoute {
         connection.stops().add(RespBlockReasons.LOGGING_IN);
         var _ = Objects.requireNonNull(links)
                 .fence()
-                .thenComposeAsync(_ -> RespLogin.verify(connection, user, password), loop.eventLoop())
+                .thenComposeAsync(
+                        _ -> loop.shared()
+                                .control()
+                                .authenticator()
+                                .verifyAuth(user, password, client.who().host()),
+                        loop.eventLoop())
                 .whenCompleteAsync(
                         (identity, failure) -> {
                             if (failure != null) {
@@ -363,10 +390,10 @@ public final class RespClusterRoute {
                         loop.eventLoop());
     }
 
-    /** The upstream has ended, and its unanswered requests are decided again. */
-    void repeat(Collection<ByteBuf> requests) {
+    @Override
+    public void ended(@Nullable Collection<ByteBuf> requests) {
         upstream = null;
-        if (malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
+        if (requests == null || malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
             connection.closeWhenSent();
         } else if (!requests.isEmpty()) {
             connection.input().prepend(requests);

@@ -149,7 +149,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         updateReading();
     }
 
-    /** Does nothing if the connection was closed while it waited in the {@link ReplyFlushQueue}. */
+    /** Does nothing if the connection was closed while it waited for its flush. */
     void flushAfterRead() {
         try {
             if (context.channel().isActive()) {

@@ -18,6 +18,7 @@ import io.synap.server.core.tracing.RequestTracer;
 import io.synap.server.transport.resp.codec.ReplySizeLimit;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
+import io.synap.server.transport.resp.limit.ReplyFlushQueue;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.synap.server.transport.resp.stats.RespBatchSpan;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
@@ -46,7 +47,7 @@ public final class RespEventLoop {
     private final FastPath fastPath;
     private final RespCommandDispatcher dispatcher;
     private final ConnectionTimeoutSweeper connections;
-    private final ReplyFlushQueue flushes;
+    private final ReplyFlushQueue<RespConnection> flushes;
     private final RespParserPool parsers;
     private final SlowCommandTimer slow;
     private final ClientPauseGate pauses;
@@ -96,7 +97,7 @@ public final class RespEventLoop {
         shared.handlers().register(this);
         commands.requireComplete();
         this.connections = new ConnectionTimeoutSweeper(this);
-        this.flushes = new ReplyFlushQueue(eventLoop);
+        this.flushes = new ReplyFlushQueue<>(eventLoop, RespConnection::flushAfterRead);
     }
 
     void queueFlush(RespConnection connection) {

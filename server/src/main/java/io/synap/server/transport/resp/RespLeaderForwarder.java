@@ -9,6 +9,7 @@ import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
+import io.synap.server.transport.resp.relay.RespUpstream;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -156,7 +157,9 @@ public final class RespLeaderForwarder {
     private void startUpstream(RespConnection connection, Server leader, NetSocket socket) {
         ChannelHandlerContext vertxHandler = VertxInternals.handlerContext(socket);
         RespUpstream upstream = new RespUpstream(
-                connection, vertxHandler.channel(), connection.client().replyMode() != RespClientState.ReplyMode.ON);
+                connection.route(),
+                vertxHandler.channel(),
+                connection.client().replyMode() != RespClientState.ReplyMode.ON);
         vertxHandler.pipeline().addBefore(vertxHandler.name(), "upstream", upstream);
         Runnable end = upstream::leaderLost;
         route.add(end, leader);

@@ -5,6 +5,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.limit.BufferLimitException;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,11 @@ public abstract class RespPushBuffer {
 
     /** Counts a connection that is closed because its client reads too slowly. */
     protected abstract void countSlowConsumer();
+
+    /** Holds the output until the leader knows a change of the subscriptions. */
+    public void confirmAfter(CompletionStage<?> registered) {
+        connection.route().confirmAfter(registered);
+    }
 
     /** Copies an encoded message. */
     protected final void append(long message, int length) {

@@ -5,6 +5,7 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.limit.BufferOvercommitPermit;
 import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import io.synap.server.transport.resp.limit.RespDynamicSettings;

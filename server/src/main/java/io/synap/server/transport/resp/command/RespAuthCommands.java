@@ -15,7 +15,6 @@ import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
-import io.synap.server.transport.resp.RespLogin;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +71,8 @@ final class RespAuthCommands {
      */
     private void login(RespCommandContext call, String user, String password, Consumer<RespReplyEncoder> reply) {
         RespConnection connection = call.connection();
-        CompletableFuture<ClientIdentity> first = RespLogin.verify(connection, user, password);
+        String address = connection.client().who().host();
+        CompletableFuture<ClientIdentity> first = authenticator.verifyAuth(user, password, address);
         boolean isBehind = call.loop().node().isBehindLeader();
         if (first.isDone() && !(first.isCompletedExceptionally() && isBehind)) {
             try {
@@ -90,7 +90,7 @@ final class RespAuthCommands {
                 ? first
                 : first.exceptionallyCompose(unknown -> CompletableFuture.runAsync(
                                 () -> {}, CompletableFuture.delayedExecutor(BEHIND_MILLIS_MAX, MILLISECONDS, loop))
-                        .thenCompose(later -> RespLogin.verify(connection, user, password)));
+                        .thenCompose(later -> authenticator.verifyAuth(user, password, address)));
         var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
             if (failure == null) {
                 identified(call, identity, user, password);

@@ -5,7 +5,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ClientRegistry;
-import io.synap.server.transport.resp.ClientPause;
+import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespClientState.ReplyMode;

@@ -1,29 +1,32 @@
-package io.synap.server.transport.resp;
+package io.synap.server.transport.resp.limit;
 
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * Sends the replies of several connections together, after the event loop has read all sockets that were ready. A client process with
  * many connections is then woken once and not for each. Confined to one event loop.
  */
-final class ReplyFlushQueue {
+public final class ReplyFlushQueue<C> {
     /** With this many connections, or after one slice of time, the replies are sent earlier. */
     private static final int CONNECTIONS_MAX = 64;
 
     private final Executor eventLoop;
-    private final Queue<RespConnection> waiting = new ArrayDeque<>(CONNECTIONS_MAX);
+    private final Consumer<C> flusher;
+    private final Queue<C> waiting = new ArrayDeque<>(CONNECTIONS_MAX);
     private final Runnable flush = this::flush;
     private long since;
 
-    ReplyFlushQueue(Executor eventLoop) {
+    public ReplyFlushQueue(Executor eventLoop, Consumer<C> flusher) {
+        this.flusher = flusher;
         this.eventLoop = eventLoop;
     }
 
     /** @param nanos when the connection's last batch ended */
-    void add(RespConnection connection, long nanos) {
+    public void add(C connection, long nanos) {
         if (waiting.isEmpty()) {
             since = nanos;
             eventLoop.execute(flush);
@@ -35,8 +38,8 @@ final class ReplyFlushQueue {
     }
 
     private void flush() {
-        for (RespConnection next; (next = waiting.poll()) != null; ) {
-            next.flushAfterRead();
+        for (C next; (next = waiting.poll()) != null; ) {
+            flusher.accept(next);
         }
     }
 }

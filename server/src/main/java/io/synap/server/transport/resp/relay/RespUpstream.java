@@ -1,4 +1,4 @@
-package io.synap.server.transport.resp;
+package io.synap.server.transport.resp.relay;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -11,7 +11,9 @@ import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
 import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,7 +21,23 @@ import org.slf4j.LoggerFactory;
  * The member's end of a relayed connection, see {@link RelayCheckpoint}. Confined to the event loop that both connections have. It
  * sends the requests of a batch as one buffer, and keeps them until they are answered. Replies are not copied.
  */
-final class RespUpstream extends ChannelInboundHandlerAdapter {
+public final class RespUpstream extends ChannelInboundHandlerAdapter {
+    /** The connection of the client. */
+    public interface Downstream {
+        /** Takes a piece of the leader's output. */
+        void write(ByteBuf output);
+
+        void reached(RelayCheckpoint checkpoint);
+
+        /** The upstream ends. These requests are safe to execute elsewhere; null if the client cannot continue. */
+        void ended(@Nullable Collection<ByteBuf> unanswered);
+
+        /** Follows a series of the other calls. */
+        void resume();
+
+        void failed(Throwable fault);
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(RespUpstream.class);
 
     /** Further requests wait above this size of unanswered ones. */
@@ -28,7 +46,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** The time that a former leader has to report which requests it has executed. */
     private static final long RELEASE_MILLIS_MAX = 1_000;
 
-    private final RespConnection connection;
+    private final Downstream connection;
     private final Channel channel;
     private final ArrayDeque<ByteBuf> unanswered = new ArrayDeque<>(2);
 
@@ -59,36 +77,36 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
 
     private int outputLeft;
 
-    RespUpstream(RespConnection connection, Channel channel, boolean pinned) {
+    public RespUpstream(Downstream connection, Channel channel, boolean pinned) {
         this.connection = connection;
         this.channel = channel;
         this.flags = pinned ? RelayCheckpoint.PINNED : 0;
     }
 
     /** Whether the last checkpoint had one of these flags. */
-    boolean has(int any) {
+    public boolean has(int any) {
         return (flags & any) != 0;
     }
 
-    long unansweredBytes() {
+    public long unansweredBytes() {
         return sentBytes - answeredBytes;
     }
 
     /** Whether the client has all replies, so that the last checkpoint describes the connection. */
-    boolean isSettled() {
+    public boolean isSettled() {
         return sentBytes == answeredBytes && !inReply;
     }
 
-    boolean isInReply() {
+    public boolean isInReply() {
         return inReply;
     }
 
-    boolean hasCapacity() {
+    public boolean hasCapacity() {
         return !ending && unansweredBytes() < UNANSWERED_BYTES_MAX;
     }
 
     /** Adds a request, whose memory must stay valid until {@link #endBatch}. */
-    void send(RespParser request, long start, long end, boolean repeatable) {
+    public void send(RespParser request, long start, long end, boolean repeatable) {
         if (request.isInline()) {
             byte[] encoded = RespRequestEncoder.encode(request.arguments());
             writeRange();
@@ -107,7 +125,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    void endBatch() {
+    public void endBatch() {
         writeRange();
         channel.flush();
     }
@@ -115,7 +133,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     private void writeRange() {
         int length = (int) (rangeEnd - rangeStart);
         if (length > 0) {
-            ByteBuf copy = MallocBuffer.allocate(connection.allocator(), length, 0);
+            ByteBuf copy = MallocBuffer.allocate(channel.alloc(), length, 0);
             RawMemory.copy(rangeStart, DirectBufferAddresses.of(copy), length);
             write(copy.writerIndex(length));
         }
@@ -129,7 +147,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     /** A client that reads slowly slows down the leader. */
-    void read(boolean more) {
+    public void read(boolean more) {
         if (channel.config().isAutoRead() != more) {
             channel.config().setAutoRead(more);
         }
@@ -159,7 +177,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
         partlyAnswered = true;
         outputLeft -= length;
         // A slice would hide how much memory it retains.
-        connection.output().push(in.retainedDuplicate().writerIndex(in.readerIndex() + length));
+        connection.write(in.retainedDuplicate().writerIndex(in.readerIndex() + length));
         in.skipBytes(length);
     }
 
@@ -197,7 +215,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
                 unanswered.remove().release();
             }
         }
-        connection.route().reached(checkpoint);
+        connection.reached(checkpoint);
         if (has(RelayCheckpoint.RELEASED) || (ending && isRepeatable())) {
             end(!has(RelayCheckpoint.PINNED));
         }
@@ -206,7 +224,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         context.fireChannelReadComplete();
-        connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+        connection.resume();
     }
 
     private boolean isRepeatable() {
@@ -214,7 +232,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     /** Another member leads, or none does. */
-    void leaderLost() {
+    public void leaderLost() {
         ending = true;
         var _ = channel.eventLoop()
                 .schedule(this::lost, isRepeatable() ? 0 : RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
@@ -223,7 +241,7 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     private void lost() {
         if (!closed) {
             end(isRepeatable() && !has(RelayCheckpoint.PINNED));
-            connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+            connection.resume();
         }
     }
 
@@ -240,15 +258,11 @@ final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     private void end(boolean clientContinues) {
-        if (clientContinues) {
-            connection.route().repeat(unanswered);
-        } else {
-            connection.closeWhenSent();
-        }
+        connection.ended(clientContinues ? unanswered : null);
         close();
     }
 
-    void close() {
+    public void close() {
         if (!closed) {
             closed = true;
             unanswered.forEach(ByteBuf::release);

@@ -1,4 +1,4 @@
-package io.synap.server.transport.resp;
+package io.synap.server.transport.resp.relay;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -16,49 +16,30 @@ import org.jspecify.annotations.Nullable;
  * @param answeredBytes all requests before this offset have their replies
  * @param session null if it has not changed
  */
-record RelayCheckpoint(
+public record RelayCheckpoint(
         long answeredBytes, int flags, @Nullable Session session) {
     /** The leader ends the client's connection on purpose, as after CLIENT KILL. */
-    static final int CLOSE = 0;
+    public static final int CLOSE = 0;
 
     /** The connection has state that no other leader can take over. */
-    static final int PINNED = 1;
+    public static final int PINNED = 1;
 
-    static final int IN_TRANSACTION = 1 << 1;
+    public static final int IN_TRANSACTION = 1 << 1;
 
     /** A command waits for other clients. The offset has not advanced, although earlier requests can have replies. */
-    static final int BLOCKED = 1 << 2;
+    public static final int BLOCKED = 1 << 2;
 
     /** The client listens without requests, so it is not idle. */
-    static final int LISTENING = 1 << 3;
+    public static final int LISTENING = 1 << 3;
 
     /** The leadership has ended. No request after the offset was executed, and none will be. */
-    static final int RELEASED = 1 << 4;
+    public static final int RELEASED = 1 << 4;
 
     /** The state with which a connection continues at the next leader. */
-    record Session(
-            boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {
-        static Session of(RespClientState client) {
-            return new Session(
-                    client.isResp3(),
-                    client.database(),
-                    client.name(),
-                    client.libraryName(),
-                    client.libraryVersion(),
-                    client.login());
-        }
+    public record Session(
+            boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {}
 
-        /** The login has to be verified separately. */
-        void copyTo(RespClientState client) {
-            client.resp3(resp3);
-            client.select(database);
-            client.name(name);
-            client.libraryName(libraryName);
-            client.libraryVersion(libraryVersion);
-        }
-    }
-
-    ByteBuf frame(ByteBufAllocator allocator) {
+    public ByteBuf frame(ByteBufAllocator allocator) {
         ByteBuf out =
                 allocator.directBuffer(16).writeInt(0).writeLong(answeredBytes).writeByte(flags);
         if (session != null) {
@@ -71,7 +52,7 @@ record RelayCheckpoint(
     }
 
     /** @param in a frame without its length */
-    static RelayCheckpoint read(ByteBuf in) {
+    public static RelayCheckpoint read(ByteBuf in) {
         return new RelayCheckpoint(in.readLong(), in.readByte(), in.isReadable() ? readSession(in) : null);
     }
 
