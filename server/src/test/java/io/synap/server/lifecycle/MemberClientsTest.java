@@ -57,7 +57,7 @@ class MemberClientsTest {
         cluster = new InProcessCluster(
                 folder,
                 "cluster.reads=member",
-                "http.origins=['" + PAGE + "']",
+                "http.allowed_origins=['" + PAGE + "']",
                 "http.trusted_proxies=[127.0.0.1]",
                 "realtime.namespaces={'chat:': {publish: subscribers}}");
     }
@@ -157,7 +157,7 @@ class MemberClientsTest {
             call("apikey.remove", "{'id':'" + key.findValue("id").asText() + "'}");
             resuming.send("stream.subscribe", "{'room':'lagging','from':1}");
             reading.send("kv.get", "{'key':'fresh'}");
-            guest.send("connection.auth", "{'token':'" + key.findValue("key").asText() + "'}");
+            guest.send("connection.auth", "{'token':'" + key.at("/key/key").asText() + "'}");
             overHttp.add(cluster.request(follower, "GET", "/kv/fresh", ""));
         });
 
@@ -210,6 +210,15 @@ class MemberClientsTest {
         assertNext(released, "4504");
         assertThat(call("kv.get", "{'key':'lock'}").isNull()).isTrue();
         assertThat(call("kv.get", "{'key':'once'}").asInt()).isEqualTo(3);
+    }
+
+    @Test
+    void httpReadWhoseReplyIsLostIsRepeated() throws Exception {
+        call("queue.create", "{'queue':'listed'}");
+        FaultProxy proxy = cluster.proxyOf(follower);
+        proxy.cutAfter(20);
+        assertThat(cluster.request(follower, "GET", "/queues/listed", "").join().statusCode())
+                .isEqualTo(200);
     }
 
     @Test
@@ -307,7 +316,7 @@ class MemberClientsTest {
     void leaderSeesTheAddressAndTheSubscriptionsOfTheClient() throws Exception {
         call("stream.create", "{'room':'chat:1'}");
         String key = keyWith("remote", "stream:chat:*", ",'allowed_ips':['192.0.2.7']")
-                .findValue("key")
+                .at("/key/key")
                 .asText();
         JsonWebSocketClient socket = cluster.socket(follower, "/ws", key, "X-Forwarded-For", "192.0.2.7");
         String event = "{'room':'chat:1','event':'e','data':'hello'}";
@@ -321,7 +330,7 @@ class MemberClientsTest {
     void revokedKeyLosesItsSubscriptionsAndThePageCanReadTheRefusal() throws Exception {
         call("stream.create", "{'room':'private'}");
         JsonNode created = keyWith("revoked", "stream:private", "");
-        String key = created.findValue("key").asText();
+        String key = created.at("/key/key").asText();
         JsonWebSocketClient socket = cluster.socket(follower, "/ws", key);
         succeeded(socket.ask("stream.subscribe", "{'room':'private'}"));
         Iterator<String> events = cluster.events(follower, "/streams/private/events", key);
@@ -357,7 +366,7 @@ class MemberClientsTest {
     @Test
     @Tag("nightly")
     void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
-        call("logs.create_project", "{'name':'shop'}");
+        call("logs.create_project", "{'id':'shop'}");
         List<JsonWebSocketClient> tails = new ArrayList<>();
         for (String member : InProcessCluster.VOTERS) {
             tails.add(cluster.socketAfter(member, "/ws", "logs.subscribe", "{'project':'shop','from':'first'}"));

@@ -77,10 +77,12 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void theClientIsToldThatTheLeaderIsLost() throws Exception {
+    void aWriterIsToldThatTheLeaderIsLostAndAReaderWaits() throws Exception {
         members.get(leader).pause();
         try {
-            assertThat(send(request("a")).body()).contains("LEADER_LOST");
+            var read = http.sendAsync(request("absent").build(), BodyHandlers.ofString());
+            assertThat(send(request("a").DELETE()).body()).contains("LEADER_LOST");
+            assertThat(read.join().statusCode()).isEqualTo(404);
         } finally {
             members.get(leader).resume();
         }

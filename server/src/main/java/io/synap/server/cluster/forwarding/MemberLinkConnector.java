@@ -109,6 +109,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
                 socket, context, leader.name(), leadership.links().asMember());
         link = opened;
         opened.greeted().onSuccess(_ -> {
+            contactNanos = System.nanoTime();
+            cutOff = false;
             opened.start();
             leadership.linked(leader.name());
         });

@@ -3,6 +3,8 @@ package io.synap.server.transport.http;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
@@ -90,13 +92,13 @@ final class HttpLeaderForwarder {
 
     /** @param here executes the request on this node, if it leads by now */
     void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
-        exchange.request().pause();
+        pause(exchange);
         leave(exchange);
         route.find(new LeaderRouter.Request() {
             @Override
             public void executeHere() {
                 if (!isGone(exchange)) {
-                    exchange.request().resume();
+                    resume(exchange);
                     stay(exchange, here);
                 }
             }
@@ -123,7 +125,12 @@ final class HttpLeaderForwarder {
                 } else {
                     LeaderRouter.open(
                             client().request(options(exchange, leader)),
-                            request -> send(exchange, request, leader, () -> pipe(exchange, request)),
+                            request -> send(
+                                    exchange,
+                                    request,
+                                    leader,
+                                    () -> pipe(exchange, request),
+                                    isRead(exchange) ? again : null),
                             HttpClientRequest::reset,
                             again);
                 }
@@ -190,7 +197,7 @@ final class HttpLeaderForwarder {
         options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
         LeaderRouter.open(
                 client().request(options),
-                request -> send(exchange, request, leader, () -> sendBody(exchange, request)),
+                request -> send(exchange, request, leader, () -> sendBody(exchange, request), null),
                 HttpClientRequest::reset,
                 again);
     }
@@ -245,11 +252,21 @@ final class HttpLeaderForwarder {
         return exchange.connection.isFromMember() && exchange.header(HeaderNames.FORWARDED_TWICE) != null;
     }
 
-    private void refuse(HttpServerExchange exchange, ErrorCode code) {
-        // With HTTP/2, a request that has ended cannot be resumed.
+    /** With HTTP/2, a request that has ended cannot be resumed. */
+    static void resume(HttpServerExchange exchange) {
         if (!exchange.request().isEnded()) {
             exchange.request().resume();
         }
+    }
+
+    static void pause(HttpServerExchange exchange) {
+        if (!exchange.request().isEnded()) {
+            exchange.request().pause();
+        }
+    }
+
+    private void refuse(HttpServerExchange exchange, ErrorCode code) {
+        resume(exchange);
         exchange.fail(code, code.message());
         replies.send(exchange);
     }
@@ -319,11 +336,18 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
+    private static boolean isRead(HttpServerExchange exchange) {
+        CommandSpec command = exchange.route().spec();
+        return !hasBody(exchange.request()) && command.has(RedisCommandFlag.READONLY) && !command.mayWrite();
+    }
+
+    /** @param repeat sends the request to the next leader; null if that is not safe */
     private void send(
             HttpServerExchange exchange,
             HttpClientRequest request,
             Server leader,
-            Supplier<Future<HttpClientResponse>> sending) {
+            Supplier<Future<HttpClientResponse>> sending,
+            @Nullable Runnable repeat) {
         HttpServerRequest from = exchange.request();
         HttpServerResponse to = from.response();
         // Without a handler, Vert.x logs each reset as an error.
@@ -369,13 +393,19 @@ final class HttpLeaderForwarder {
                                 exchange.connection.abort(from.version());
                                 replies.abandon(exchange);
                             } else {
-                                // Those of an answer whose body has not arrived.
-                                to.headers().clear();
-                                refuse(
-                                        exchange,
-                                        lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
+                                unanswered(exchange, lost, repeat);
                             }
                         });
+    }
+
+    private void unanswered(HttpServerExchange exchange, Throwable lost, @Nullable Runnable repeat) {
+        // Those of an answer whose body has not arrived.
+        exchange.request().response().headers().clear();
+        if (repeat != null) {
+            repeat.run();
+        } else {
+            refuse(exchange, lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
+        }
     }
 
     /** Sends the body while it arrives. */
@@ -383,7 +413,7 @@ final class HttpLeaderForwarder {
         HttpServerRequest from = exchange.request();
         HttpConnectionCloser.sendContinue(exchange);
         if (!hasBody(from)) {
-            from.resume();
+            resume(exchange);
             return to.send();
         }
         to.setChunked(!to.headers().contains(HeaderNames.CONTENT_LENGTH));

@@ -5,12 +5,19 @@ import io.synap.protocol.command.CommandTrait;
 import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.transport.http.header.HeaderNames;
+import java.util.Objects;
 
 /** Decides which HTTP requests a follower serves itself, after a fence. Thread-safe. */
 record HttpMemberRouting(DataNode node) {
     boolean servesHere(HttpServerExchange exchange) {
         if (!LeaderForwardingPolicy.servesOwnClients(node) || exchange.connection.isFromMember()) {
+            return false;
+        }
+        MemberLinks links = Objects.requireNonNull(node.leadership()).links();
+        if (!exchange.hasFence() && links.isCutOff() && links.toLeader() != null) {
+            // This node is far behind, and its leader can serve the client.
             return false;
         }
         HttpRoute route = exchange.route().chosenBy(exchange);

@@ -141,7 +141,7 @@ final class HttpRequestDispatcher {
 
     /** The fence can bring or revoke the client's credentials. The leader refuses wrong ones, because it counts the attempts. */
     private void executeAfterFence(HttpServerExchange exchange) {
-        exchange.request().pause();
+        HttpLeaderForwarder.pause(exchange);
         exchange.connection.setForwarded(true);
         var _ = exchange.fence(Objects.requireNonNull(node.leadership()).links())
                 .whenCompleteAsync(
@@ -152,7 +152,7 @@ final class HttpRequestDispatcher {
                             }
                             exchange.connection.setForwarded(false);
                             var _ = exchange.who().hasChanged();
-                            exchange.request().resume();
+                            HttpLeaderForwarder.resume(exchange);
                             if (failure != null) {
                                 refuse(exchange, failure);
                             } else {

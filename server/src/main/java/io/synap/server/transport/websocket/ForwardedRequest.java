@@ -84,8 +84,9 @@ final class ForwardedRequest {
             long named = each.namedShards();
             boolean numbered = each.call.isNumbered();
             boolean overtaken = (named & (numbered ? writtenWithoutNumber : written)) != 0 && !each.call.waits();
-            boolean safe =
-                    each.isAboutSubscription() || each.isLeasedReceive() || ((numbered || each.isRead()) && !overtaken);
+            boolean safe = each.isAboutSubscription()
+                    || each.isLeasedReceive()
+                    || ((numbered || each.isIdempotent()) && !overtaken);
             if (!safe || each.call.repeats() >= REPEATS_MAX) {
                 lost.add(each);
             }
@@ -112,9 +113,9 @@ final class ForwardedRequest {
                         .anyMatch(each -> each.name().equals(DeliveryFields.NO_ACK.name()));
     }
 
-    private boolean isRead() {
+    private boolean isIdempotent() {
         CommandSpec command = call.command();
-        return command != null && command.retry() == RetrySafety.FREELY && !command.mayWrite();
+        return command != null && command.retry() == RetrySafety.FREELY;
     }
 
     /** All shards, unless its arguments tell them. */

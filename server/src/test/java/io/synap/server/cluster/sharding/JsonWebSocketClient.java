@@ -6,10 +6,12 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A WebSocket with JSON messages, as a web page has it. It reads only when the test does. Its end is the message {@code {closed: code}}. */
@@ -54,7 +56,8 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
 
     public JsonNode next() throws InterruptedException {
         socket.request(1);
-        return BoundedJsonParser.read(messages.take().getBytes(StandardCharsets.UTF_8));
+        return BoundedJsonParser.read(Objects.requireNonNull(messages.poll(15, TimeUnit.SECONDS), "no message")
+                .getBytes(StandardCharsets.UTF_8));
     }
 
     public String closeReason() {

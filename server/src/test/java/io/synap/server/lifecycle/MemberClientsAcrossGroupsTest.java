@@ -1,0 +1,120 @@
+package io.synap.server.lifecycle;
+
+import static io.synap.server.lifecycle.InProcessCluster.assertNext;
+import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.TestPorts;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.cluster.sharding.TwoGroupCluster;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.process.FaultProxy;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The clients of three members use a shard of another group, through their leader. */
+@Tag("nightly")
+@Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class MemberClientsAcrossGroupsTest {
+    private static InProcessCluster cluster;
+    private static InProcessServerFixture other;
+    private static String[] otherSettings;
+
+    @TempDir
+    static Path folder;
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = new InProcessCluster(folder);
+        String address = "m1@127.0.0.1:" + TestPorts.free();
+        otherSettings = new String[] {
+            "auth.admin_key_file=" + folder.resolve("key"),
+            "cluster.enabled=true",
+            "cluster.node=m1",
+            "cluster.nodes=[" + address + "]"
+        };
+        other = new InProcessServerFixture(folder.resolve("m1"), otherSettings);
+        Eventually.until(() -> other.server().storage().node().featureLevel().allows(FeatureLevel.MAX));
+        post("add-group", "{'nodes':'" + address + "'}");
+        Eventually.until(() -> other.server().storage().node().groups().leader(1) != null
+                && InProcessCluster.VOTERS.stream()
+                        .allMatch(each -> cluster.node(each).groups().leader(2) != null));
+        post("move", "{'shard':" + TwoGroupCluster.shardOf("far") + ",'group':2}");
+    }
+
+    private static void post(String action, String json) {
+        HttpResponse<String> response = cluster.request(cluster.leader(), "POST", "/cluster/" + action, json)
+                .join();
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    }
+
+    @AfterEach
+    void closeClients() throws Exception {
+        cluster.closeClients();
+    }
+
+    @AfterAll
+    static void stop() {
+        other.close();
+        cluster.close();
+    }
+
+    private static JsonNode call(String command, String payload) {
+        return cluster.call(cluster.leader(), command, payload);
+    }
+
+    @Test
+    void rejectedWriteDoesNotSucceedAfterALaterOne() throws Exception {
+        call("kv.set", "{'key':'{far}lock','value':'held'}");
+        String follower = cluster.followers().getFirst();
+        FaultProxy proxy = cluster.proxyOf(follower);
+        JsonWebSocketClient socket =
+                cluster.socketAfter(follower, "/ws?leader_lost=reply", "kv.get", "{'key':'{far}lock'}");
+        proxy.stall(FaultProxy.From.SERVER);
+        String rest = ",'session':'" + "1".repeat(32) + "','payload':{'key':'{far}lock','value':'mine'}}";
+        socket.sendMessage("{'command':'kv.setnx','number':1" + rest);
+        socket.sendMessage("{'command':'kv.del','number':2" + rest);
+        Eventually.until(() -> call("kv.get", "{'key':'{far}lock'}").isNull());
+
+        proxy.reset();
+        proxy.heal();
+
+        assertNext(socket, "LEADER_LOST");
+        succeeded(socket.next());
+        assertThat(call("kv.get", "{'key':'{far}lock'}").isNull()).isTrue();
+    }
+
+    @Test
+    void roomSubscriptionsOutliveTheLeadersOfBothGroups() throws Exception {
+        List<JsonWebSocketClient> sockets = new ArrayList<>();
+        for (String member : InProcessCluster.VOTERS) {
+            sockets.add(cluster.socketAfter(
+                    member, "/ws", "stream.subscribe", "{'room':'{far}room','create':true,'from':'first'}"));
+        }
+        allReceive(sockets, "first");
+        cluster.transferTo(cluster.followers().getFirst());
+        allReceive(sockets, "second");
+        other.close();
+        other = new InProcessServerFixture(folder.resolve("m1"), otherSettings);
+        allReceive(sockets, "third");
+    }
+
+    private static void allReceive(List<JsonWebSocketClient> sockets, String text) throws InterruptedException {
+        call("stream.publish", "{'room':'{far}room','event':'e','data':'" + text + "'}");
+        for (JsonWebSocketClient each : sockets) {
+            assertNext(each, text);
+        }
+    }
+}
