@@ -16,6 +16,7 @@ import io.synap.server.data.presence.PresenceLimits;
 import io.synap.server.data.presence.PresenceRelay;
 import io.synap.server.data.presence.PresenceService;
 import io.synap.server.data.stream.RoomSubscriberCounts;
+import io.synap.server.data.stream.RoomSubscriberRelay;
 import io.synap.server.data.stream.StreamGauges;
 import io.synap.server.data.stream.subscription.RoomCreationHandler;
 import io.synap.server.data.stream.subscription.RoomSubscriptionContext;
@@ -53,6 +54,7 @@ record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher complet
                 name -> OperationRequester.isRoom(name.toArray()) ? ofRequesters : RoomSubscriptionContext.UNBOUNDED);
         LeaderTracker cluster = storage.node().leadership();
         if (cluster != null) {
+            RoomSubscriberRelay.connect(audience, storage.node());
             cluster.links()
                     .asLeader()
                     .handle(

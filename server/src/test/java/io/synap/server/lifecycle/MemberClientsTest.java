@@ -57,6 +57,7 @@ class MemberClientsTest {
         cluster = new InProcessCluster(
                 folder,
                 "cluster.reads=member",
+                "auth.audit_room=audit",
                 "http.allowed_origins=['" + PAGE + "']",
                 "http.trusted_proxies=[127.0.0.1]",
                 "realtime.namespaces={'chat:': {publish: subscribers}}");
@@ -139,6 +140,8 @@ class MemberClientsTest {
         assertThat(events.next()).contains("hello");
         assertThat(named.ask("kv.get", "{'key':'watched'}").toString()).contains("hello");
         assertThat(proxy.accepted()).as("the member link").isOne();
+        Eventually.until(() ->
+                call("stream.stats", "{'room':'a'}").path("subscriber_count").asInt() == 1);
     }
 
     @Test
@@ -165,6 +168,10 @@ class MemberClientsTest {
         assertNext(resuming, "next");
         assertNext(reading, "latest");
         assertNext(guest, "WRONG_CREDENTIALS");
+        Eventually.until(() -> cluster.request(leader, "GET", "/streams/audit/events", "")
+                .join()
+                .body()
+                .contains("\"member\""));
         assertThat(overHttp.getFirst().join().body()).contains("latest");
     }
 

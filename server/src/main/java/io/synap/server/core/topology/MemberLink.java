@@ -10,7 +10,9 @@ public interface MemberLink {
         FENCE,
         PUBSUB,
         PRESENCE,
-        CREATE_ROOM
+        CREATE_ROOM,
+        ROOM_SUBSCRIBERS,
+        AUDIT
     }
 
     /** Handles one kind of messages. All calls for a link run on its event loop, and must not block. An exception closes the link. */

@@ -1,14 +1,23 @@
 package io.synap.server.data.audit;
 
 import io.synap.protocol.error.SynapException;
+import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.AuditLog;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.ShardNotServedException;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +36,8 @@ import org.slf4j.spi.LoggingEventBuilder;
  * <p>An event is written at once. Equal ones in the seconds after it are counted, and written as one event, so that a client
  * that tries passwords does not replace all other events.
  *
- * <p>Only a primary can write to a room. Other nodes write the events to the server's log.
+ * <p>Only a primary can write to a room. Other nodes write the events to the server's log. A member also sends them to its
+ * leader, which adds the member's name.
  */
 public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RoomAuditLog.class);
@@ -74,6 +84,23 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
         this.repeatNanos = TimeUnit.MILLISECONDS.toNanos(repeatMillis);
         thread = Thread.ofPlatform().name("synap-audit").daemon().unstarted(this::run);
         thread.start();
+        LeaderTracker cluster = node.leadership();
+        if (cluster != null) {
+            cluster.links().asLeader().handle(MemberLink.Kind.AUDIT, this::recordOfMember);
+        }
+    }
+
+    private void recordOfMember(MemberLink link, ByteBuffer message) {
+        byte[] bytes = new byte[message.remaining()];
+        message.get(bytes);
+        try {
+            AuditEvent event = AuditEvent.read(new DataInputStream(new ByteArrayInputStream(bytes)));
+            Map<String, String> details = new HashMap<>(event.details());
+            details.put("member", link.peer());
+            record(event.type(), event.user(), event.address(), details);
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
     }
 
     /** Exchanges events with the other shard groups; one of them serves the room. */
@@ -123,6 +150,11 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     }
 
     private void add(AuditEvent event) throws InterruptedException {
+        LeaderTracker cluster = node.leadership();
+        MemberLink link = cluster == null ? null : cluster.links().toLeader();
+        if (link != null && link.isWritable()) {
+            InterestReceiver.send(link, MemberLink.Kind.AUDIT, event::writeTo);
+        }
         @Nullable Repeats repeats = repeated.get(event);
         if (repeats != null) {
             repeats.count++;
