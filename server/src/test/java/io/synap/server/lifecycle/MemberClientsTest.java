@@ -416,10 +416,12 @@ class MemberClientsTest {
         Eventually.until(() -> cluster.tracker("spare").hasLeaderContact());
         findRoles();
         List<MemberSubscribers> all = subscribersOn(List.of("spare"), "on");
+        String copied = cluster.member("spare").server().storage().following().primary();
         String source = InProcessCluster.VOTERS.stream()
-                .filter(name -> !Objects.requireNonNull(cluster.node(name).replicas())
-                        .status()
-                        .isEmpty())
+                .filter(name -> cluster.request(name, "GET", "/replication", "")
+                        .join()
+                        .body()
+                        .contains("\"port\"" + copied.substring(copied.indexOf(':'))))
                 .findFirst()
                 .orElseThrow();
         if (!source.equals(leader)) {

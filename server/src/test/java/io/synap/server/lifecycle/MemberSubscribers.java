@@ -58,7 +58,9 @@ final class MemberSubscribers {
         assertThat(events.next()).contains(text);
         JsonNode delivery = path.next();
         assertThat(delivery.toString()).contains(text);
-        succeeded(path.ask("ack", "{'receipt':'" + delivery.findValue("receipt").asText() + "'}"));
+        path.sendMessage(
+                "{'command':'ack','receipt':'" + delivery.findValue("receipt").asText() + "'}");
+        succeeded(path.next());
         askForNext();
     }
 

@@ -120,6 +120,8 @@ final class HttpRequestDispatcher {
         }
         try {
             if (refusal != null && !node.isBehindLeader()) {
+                // An allowed page can read why it is refused.
+                exchange.origin = exchange.header(HeaderNames.ORIGIN) == null ? null : origin(exchange, false, false);
                 refuse(exchange, refusal);
             } else if (!admit(exchange, exchange.request().method())) {
                 replies.send(exchange);

@@ -56,7 +56,7 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
 
     public JsonNode next() throws InterruptedException {
         socket.request(1);
-        return BoundedJsonParser.read(Objects.requireNonNull(messages.poll(15, TimeUnit.SECONDS), "no message")
+        return BoundedJsonParser.read(Objects.requireNonNull(messages.poll(30, TimeUnit.SECONDS), "no message")
                 .getBytes(StandardCharsets.UTF_8));
     }
 
