@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Clients use a cluster while faults happen to its members; afterwards it must have answered as one server would.
  * -Dsynap.seconds=N sets for how long, -Dsynap.seed=N the faults, and -Dsynap.confirm=lease how the leader reads. From a minute on,
- * members also lose their data, are removed and added again, and their clocks are set.
+ * members also lose their data, are removed and added again, and their clocks are set. -Dsynap.rate=N limits the requests per second.
  */
 @Tag("ci")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
@@ -28,13 +27,10 @@ class ClusterLinearizabilityTest {
     private static final long SECONDS = Long.getLong("synap.seconds", 8);
     private static final String CONFIRM = System.getProperty("synap.confirm", "quorum");
     private static final long SEED = Long.getLong("synap.seed", System.nanoTime());
-    /** The longest is longer than most pauses, so that a paused leader still answers, and must not show what is old by then. */
-    private static final int[] REPLY_MILLIS_MAX = {500, 1_500, 8_000};
+    private static final int RATE = Integer.getInteger("synap.rate", 4_000);
 
-    /** How many requests a client sends to a member before it asks another one. */
-    private static final int REQUESTS_MEAN = 20;
-
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+    /** Each round has its own history, which bounds the memory and the time of the check. */
+    private static final long ROUND_SECONDS = Long.getLong("synap.round_seconds", 180);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterLinearizabilityTest.class);
 
@@ -42,10 +38,6 @@ class ClusterLinearizabilityTest {
     Path folder;
 
     private final List<AdjustableWallClock> clocks = new ArrayList<>();
-    private final RegisterWorkload registers = new RegisterWorkload("");
-    private final QueueDeliveryWorkload jobs = new QueueDeliveryWorkload("");
-    private final RoomOffsetWorkload events = new RoomOffsetWorkload("");
-    private volatile boolean over;
 
     @Test
     void membersTogetherAnswerAsOneServer() throws Exception {
@@ -71,65 +63,32 @@ class ClusterLinearizabilityTest {
     private void disturb(ClusterProcesses members, @Nullable NetworkNamespaces hosts) throws Exception {
         int leader = members.write("ready", "yes");
         members.awaitOnAll("ready", "yes");
-        jobs.create(members, leader);
-        events.create(members, leader);
         TtlWorkload.create(members, leader);
         TtlWorkload countdown = new TtlWorkload();
-
-        // Who only reads is never held up by a write that a leader without the others cannot confirm.
-        List<ClusterWorkload.Use> uses = List.of(
-                registers::use,
-                registers::use,
-                registers::use,
-                registers::use,
-                registers::use,
-                registers::read,
-                registers::read,
-                registers::read,
-                jobs::use,
-                jobs::use,
-                events::use,
-                events::use,
-                countdown::use);
-        List<Thread> clients = new ArrayList<>();
-        for (ClusterWorkload.Use each : uses) {
-            Random random = new Random(SEED + 1 + clients.size());
-            clients.add(Thread.ofVirtual().start(() -> use(members, each, random)));
-        }
-        int faults = new ClusterFaultInjector(members, hosts, clocks, new Random(SEED)).disturb(SECONDS);
-        members.write("ready", "again");
-        members.awaitOnAll("ready", "again");
-        over = true;
-        for (Thread each : clients) {
-            each.join();
-        }
-        LOG.info(
-                "seed {}: {} faults, {} writes and reads of keys, {} of a queue, {} of a room",
-                SEED,
-                faults,
-                registers.size(),
-                jobs.size(),
-                events.size());
-        List<ClusterWorkload> loads = List.of(registers, jobs, events, countdown);
-        assertThat(loads).allMatch(each -> each.size() > 0);
-        assertThat(ClusterWorkload.verify(members, loads))
-                .as("-Dsynap.seed=%d", SEED)
-                .isEmpty();
-    }
-
-    private void use(ClusterProcesses members, ClusterWorkload.Use use, Random random) {
-        while (!over) {
-            int patience = REPLY_MILLIS_MAX[random.nextInt(REPLY_MILLIS_MAX.length)];
-            try (RespClient client = members.connect(random.nextInt(ClusterProcesses.COUNT), patience)) {
-                boolean useful = true;
-                while (useful && !over) {
-                    useful = use.use(client, random) && random.nextInt(REQUESTS_MEAN) > 0;
-                    LockSupport.parkNanos(PAUSE_NANOS);
-                }
-            } catch (IOException away) {
-                // Another member is asked.
+        ClusterFaultInjector injector = new ClusterFaultInjector(members, hosts, clocks, new Random(SEED));
+        Random seeds = new Random(SEED + 1);
+        long begin = System.nanoTime();
+        long seconds = 0;
+        int faults = 0;
+        for (int number = 1; seconds < SECONDS; number++) {
+            String name = "round" + number;
+            try (ClusterHistoryRound round = new ClusterHistoryRound(members, name, countdown)) {
+                round.start(seeds, RATE);
+                faults += injector.disturb(Math.min(ROUND_SECONDS, SECONDS - seconds));
+                members.write("ready", name);
+                members.awaitOnAll("ready", name);
+                List<String> violations = round.verify();
+                seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
+                LOG.info(
+                        "round {}, {} of {} s: {} violations in {}",
+                        number,
+                        seconds,
+                        SECONDS,
+                        violations.size(),
+                        round);
+                assertThat(violations).as("-Dsynap.seed=%d", SEED).isEmpty();
             }
-            LockSupport.parkNanos(PAUSE_NANOS);
         }
+        LOG.info("verdict: no violation in {} s with {} faults, seed {}", seconds, faults, SEED);
     }
 }

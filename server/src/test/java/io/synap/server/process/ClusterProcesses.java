@@ -6,6 +6,8 @@ import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -250,8 +252,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Sends an HTTP request to a member; returns the status and the body. */
     String http(int member, String method, String path, String body) {
-        URI uri = URI.create("http://" + address(member) + ":" + get(member).httpPort() + "/api/v1" + path);
-        HttpRequest request = HttpRequest.newBuilder(uri)
+        HttpRequest request = HttpRequest.newBuilder(uri(member, path))
                 .timeout(Duration.ofSeconds(20))
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
@@ -265,6 +266,28 @@ final class ClusterProcesses implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
         }
+    }
+
+    /** A GET request that is not sent yet. The timeout applies to each read, so it suits an event stream. */
+    HttpURLConnection request(int member, String path, int silenceMillisMax) throws IOException {
+        HttpURLConnection request =
+                (HttpURLConnection) uri(member, path).toURL().openConnection(Proxy.NO_PROXY);
+        request.setRequestProperty("Accept", "*/*");
+        request.setConnectTimeout(silenceMillisMax);
+        request.setReadTimeout(silenceMillisMax);
+        return request;
+    }
+
+    private URI uri(int member, String path) {
+        return URI.create("http://" + address(member) + ":" + get(member).httpPort() + "/api/v1" + path);
+    }
+
+    /** Repeats a command that creates something until it exists. A busy machine can cause an election at any time. */
+    void create(int member, String... command) {
+        Eventually.untilAskingRarely(() -> {
+            Object reply = call(member, command);
+            return "OK".equals(reply) || String.valueOf(reply).contains("exists");
+        });
     }
 
     /** What a member says about the cluster. */

@@ -33,10 +33,7 @@ final class QueueDeliveryWorkload implements ClusterWorkload {
     }
 
     void create(ClusterProcesses members, int leader) {
-        Object reply = members.call(leader, "QCREATE", queue, "LEASE", LEASE_MILLIS, "MAXDELIVERIES", "65535");
-        if (!"OK".equals(reply)) {
-            throw new IllegalStateException("refused: " + reply);
-        }
+        members.create(leader, "QCREATE", queue, "LEASE", LEASE_MILLIS, "MAXDELIVERIES", "65535");
     }
 
     boolean use(RespClient leader, Random random) throws IOException {

@@ -2,6 +2,9 @@ package io.synap.server.process;
 
 import io.synap.server.process.RespClient.ErrorReply;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -11,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keys that clients write and read, with their histories. Thread-safe. */
 final class RegisterWorkload implements ClusterWorkload {
-    private static final int KEYS = 20;
+    static final int KEYS = 20;
 
     private final List<RegisterHistory> histories =
             Stream.generate(RegisterHistory::new).limit(KEYS).toList();
@@ -23,11 +26,10 @@ final class RegisterWorkload implements ClusterWorkload {
     }
 
     boolean use(RespClient leader, Random random) throws IOException {
-        return random.nextBoolean() ? write(leader, random) : read(leader, random);
+        return random.nextBoolean() ? write(leader, random.nextInt(KEYS)) : read(leader, random);
     }
 
-    private boolean write(RespClient leader, Random random) throws IOException {
-        int key = random.nextInt(KEYS);
+    boolean write(RespClient leader, int key) throws IOException {
         String value = Long.toString(values.incrementAndGet());
         long begin = System.nanoTime();
         Object reply;
@@ -61,6 +63,22 @@ final class RegisterWorkload implements ClusterWorkload {
         }
         histories.get(key).read((String) reply, begin, System.nanoTime());
         return true;
+    }
+
+    /** With {@code cluster.reads: member}, a follower answers this from its own copy. */
+    void readByHttp(ClusterProcesses members, int member, int key, int replyMillisMax) throws IOException {
+        long begin = System.nanoTime();
+        HttpURLConnection request =
+                members.request(member, "/kv/" + prefix + "key" + key + "?raw=true", replyMillisMax);
+        int status = request.getResponseCode();
+        try (InputStream body = status < 400 ? request.getInputStream() : request.getErrorStream()) {
+            String text = body == null ? "" : new String(body.readAllBytes(), StandardCharsets.UTF_8);
+            boolean found = status == 200 && text.length() >= request.getContentLength();
+            if (!found && !text.contains("KEY_NOT_FOUND")) {
+                throw new IOException(status + " " + text);
+            }
+            histories.get(key).read(found ? text : null, begin, System.nanoTime());
+        }
     }
 
     @Override

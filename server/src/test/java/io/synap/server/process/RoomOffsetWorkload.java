@@ -29,10 +29,7 @@ final class RoomOffsetWorkload implements ClusterWorkload {
     }
 
     void create(ClusterProcesses members, int leader) {
-        Object reply = members.call(leader, "SCREATE", room);
-        if (!"OK".equals(reply)) {
-            throw new IllegalStateException("refused: " + reply);
-        }
+        members.create(leader, "SCREATE", room);
     }
 
     boolean use(RespClient leader, Random random) throws IOException {
@@ -70,14 +67,23 @@ final class RoomOffsetWorkload implements ClusterWorkload {
         return (int) (next - from);
     }
 
-    private synchronized void see(long offset, String event) {
+    String name() {
+        return room;
+    }
+
+    /** The offset after the last event that any client has seen. */
+    synchronized long end() {
+        return seen.isEmpty() ? 0 : seen.lastKey() + 1;
+    }
+
+    synchronized void see(long offset, String event) {
         String before = seen.putIfAbsent(offset, event);
         if (before != null && !before.equals(event)) {
             complain("offset " + offset + " has " + event + " and had " + before);
         }
     }
 
-    private synchronized void complain(String problem) {
+    synchronized void complain(String problem) {
         wrong.add(problem);
     }
 

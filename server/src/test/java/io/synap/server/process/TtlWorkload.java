@@ -22,10 +22,7 @@ final class TtlWorkload implements ClusterWorkload {
     private int readings;
 
     static void create(ClusterProcesses members, int leader) {
-        Object reply = members.call(leader, "SET", KEY, "x", "PX", Long.toString(LIVES_MILLIS));
-        if (!"OK".equals(reply)) {
-            throw new IllegalStateException("refused: " + reply);
-        }
+        members.create(leader, "SET", KEY, "x", "PX", Long.toString(LIVES_MILLIS));
     }
 
     boolean use(RespClient member, Random random) throws IOException {
