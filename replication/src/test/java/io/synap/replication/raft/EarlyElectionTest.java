@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -17,7 +16,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.util.JavaUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -53,10 +51,7 @@ final class EarlyElectionTest {
 
     @AfterEach
     void stop() throws IOException {
-        CompletableFuture<Void> other =
-                CompletableFuture.runAsync(() -> JavaUtils.runAsUnchecked(first::stop), Thread::startVirtualThread);
-        last.stop();
-        other.join();
+        first.stopWith(last);
     }
 
     /** Sends a heartbeat, and closes the connection. */

@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.replication.raft.v1.MembershipProtos.MemberRequest;
 import io.synap.replication.raft.v1.MembershipProtos.MemberResponse;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.JavaUtils;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,8 @@ final class ScriptedFollower extends BaseStateMachine {
     final RaftGroupId id;
     final RaftServer ratis;
     final RaftServer guarded;
+    final RaftTermGuard guard = new RaftTermGuard(_ -> {});
+    final MatchIndexes matchIndexes = new MatchIndexes();
 
     /** Not started. */
     final EarlyElection election;
@@ -71,7 +75,6 @@ final class ScriptedFollower extends BaseStateMachine {
             properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1h");
             properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2h");
         }
-        RaftTermGuard guard = new RaftTermGuard(_ -> {});
         Parameters parameters = new Parameters();
         parameters.put(RaftTransport.GUARD, guard, RaftTermGuard.class);
         RaftGroupClient group = new RaftGroupClient(members, null);
@@ -149,11 +152,26 @@ final class ScriptedFollower extends BaseStateMachine {
 
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
-        MemberResponse response =
-                MemberResponse.newBuilder().setSuspicion(election.suspicion()).build();
-        asked.incrementAndGet();
-        return MembershipRpcCodec.serve(request.getContent(), _ -> CompletableFuture.completedFuture(response))
+        return MembershipRpcCodec.serve(
+                        request.getContent(), decoded -> CompletableFuture.completedFuture(respond(decoded)))
                 .thenApply(Message::valueOf);
+    }
+
+    private MemberResponse respond(MemberRequest request) {
+        MemberResponse.Builder response = MemberResponse.newBuilder();
+        if (request.hasMatchIndexes()) {
+            return response.setMatchIndexes(matchIndexes.toProto()).build();
+        }
+        asked.incrementAndGet();
+        return response.setSuspicion(election.suspicion()).build();
+    }
+
+    /** Stops both in parallel, because Ratis needs a second to close. */
+    void stopWith(ScriptedFollower other) throws IOException {
+        CompletableFuture<Void> stopped =
+                CompletableFuture.runAsync(() -> JavaUtils.runAsUnchecked(other::stop), Thread::startVirtualThread);
+        stop();
+        stopped.join();
     }
 
     void stop() throws IOException {

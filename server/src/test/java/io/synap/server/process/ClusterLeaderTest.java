@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 @Tag("ci")
 class ClusterLeaderTest {
-    /** Members wait at least so long for their leader before they elect another one. */
-    private static final long ELECTION_MILLIS_MIN = 1_000;
+    /** The next leader waits so long after the last entry before it serves. */
+    private static final long ELECTION_MILLIS_MIN = 550;
 
     private static final int WRITES_MAX = 1_000;
     private static final int FILES_MAX = 500;
@@ -63,9 +64,23 @@ class ClusterLeaderTest {
         }
     }
 
+    /** For the followers, a killed leader is like one behind a firewall, which still has its lease. Load only lengthens the wait. */
+    @Test
+    void theNextLeaderServesNothingWithinTheFormerLease() {
+        int leader = members.write("a", "first");
+        long leaseBegin = System.nanoTime();
+        members.write("a", "old");
+        members.get(leader).kill();
+
+        int next = members.awaitLeader();
+
+        assertThat(System.nanoTime() - leaseBegin).isGreaterThan(ReplicatedLog.LEASE_NANOS_MAX);
+        assertThat(members.call(next, "GET", "a")).isEqualTo("old");
+    }
+
     /** For the leader, members that are paused are like those that it cannot reach, and that elect another one. */
     @Test
-    void aLeaderThatIsCutOffStopsToAnswerReadsBeforeAnotherCanBeElected() throws Exception {
+    void aLeaderThatIsCutOffStopsToAnswerReadsBeforeAnotherCanServe() throws Exception {
         int leader = members.write("a", "old");
         List<ServerProcess> others = List.of(
                 members.get((leader + 1) % ClusterProcesses.COUNT), members.get((leader + 2) % ClusterProcesses.COUNT));

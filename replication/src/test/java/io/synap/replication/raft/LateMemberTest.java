@@ -1,0 +1,115 @@
+package io.synap.replication.raft;
+
+import static io.synap.replication.raft.ScriptedFollower.LEADER;
+import static io.synap.replication.raft.ScriptedFollower.RIVAL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.replication.files.DiskFileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Member a has started with one entry while no other member answered. Member c starts later. */
+@Tag("ci")
+final class LateMemberTest extends NoOpRoleListener {
+    private static final TermIndex FIRST = TermIndex.valueOf(1, 0);
+
+    private final List<Throwable> failures = new ArrayList<>();
+    private RaftGroupClient group;
+    private ScriptedFollower member;
+    private ScriptedFollower late;
+
+    @BeforeEach
+    void start(@TempDir Path folder, @TempDir Path lateFolder) throws IOException {
+        List<ClusterMember> members = InProcessRaftMember.threeOnFreePorts();
+        member = new ScriptedFollower(folder, false, RaftGroupId.randomId(), members);
+        member.ratis.appendEntries(member.append(LEADER, 1, null, new byte[1]));
+        group = new RaftGroupClient(members, null);
+        group.setClusterId(member.id);
+        group.pool().open();
+        DiskFileStore files = new DiskFileStore();
+        MembershipMonitor monitor = new MembershipMonitor(
+                group,
+                member.ratis,
+                new VoterPromotion(files, folder, false, 0),
+                this,
+                new MemberStateMachine(files, folder, true, null));
+        member.guard.setListeners(monitor);
+        monitor.ensureNotRolledBack(0);
+        late = new ScriptedFollower(lateFolder, false, member.id, members.reversed());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        group.pool().close();
+        member.stopWith(late);
+    }
+
+    @Override
+    public void onFailure(Throwable reason) {
+        failures.add(reason);
+    }
+
+    @Test
+    void aRolledBackMemberNeitherVotesNorAcknowledges() throws IOException {
+        late.matchIndexes.acknowledge("a", 1);
+
+        assertThatThrownBy(() -> member.guarded.appendEntriesAsync(member.append(LEADER, 1, FIRST)))
+                .as("b cannot be asked")
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> member.guarded.requestVote(member.vote(2, FIRST)))
+                .isInstanceOf(MemberDataQuarantine.RolledBackException.class)
+                .isIn(failures);
+        assertThatThrownBy(() -> member.guarded.appendEntriesAsync(member.append(RIVAL, 2, FIRST)))
+                .isIn(failures);
+        assertThat(member.info().getCurrentTerm()).isOne();
+    }
+
+    @Test
+    void aRolledBackCandidateGetsNoVote() throws IOException {
+        late.matchIndexes.acknowledge("c", 1);
+
+        assertThat(member.guarded
+                        .requestVote(member.vote(2, FIRST))
+                        .getServerReply()
+                        .getSuccess())
+                .isFalse();
+        assertThat(member.guarded
+                        .requestVote(member.vote(2, TermIndex.valueOf(1, 1)))
+                        .getServerReply()
+                        .getSuccess())
+                .isTrue();
+    }
+
+    @Test
+    void aClientIsKeptUntilItsCallFailsOrTheMembersChange() throws IOException {
+        assertThat(group.clusterIds("a")).containsOnlyKeys("c");
+        RaftClient first = call(client -> client);
+        assertThat(call(client -> client)).isSameAs(first);
+
+        assertThatThrownBy(() -> call(_ -> {
+                    throw new IOException("reset");
+                }))
+                .hasMessage("reset");
+        RaftClient second = call(client -> client);
+        assertThat(second).isNotSameAs(first);
+
+        group.setMembers(RaftGroupClient.peers(group.others("b")));
+        assertThat(call(client -> client)).isNotSameAs(second);
+    }
+
+    private RaftClient call(RaftGroupClient.ClientRpc<RaftClient> rpc) throws IOException {
+        return group.pool()
+                .call(group.raft(), late.ratis.getId(), () -> group.client("c", RaftGroupClient.REPLY_TIME_MAX), rpc);
+    }
+}
