@@ -356,7 +356,7 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
-    /** Allows elections before the election timeout while this holds. All members must call {@link #awaitFormerLease} by then. */
+    /** Allows elections before the election timeout while this holds. All members must respect {@link #formerLeaseNanos} by then. */
     public void enableEarlyElections(BooleanSupplier condition) {
         election.enableWhen(condition);
     }
@@ -366,9 +366,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         return election.started();
     }
 
-    /** Waits until no earlier leader can have a read lease, at most 550 ms. The leader of a term must call this before it serves. */
-    public void awaitFormerLease(long term) throws InterruptedException {
-        Thread.sleep(Duration.ofNanos(election.lease().remainingNanos(term)));
+/** For how long an earlier leader can still have a read lease. The leader of a term must wait for this time before it serves. */
+public long formerLeaseNanos(long term) {
+return election.lease().remainingNanos(term);
     }
 
     /** This member's local view of the cluster. It does not block. */

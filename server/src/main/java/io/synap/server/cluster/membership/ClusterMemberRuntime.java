@@ -324,7 +324,9 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
         } else if (open != null && node.role() == ReplicationRole.REPLICA) {
             try {
-                open.awaitFormerLease(term);
+                if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
+return;
+}
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
                 return;
