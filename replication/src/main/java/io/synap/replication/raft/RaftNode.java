@@ -13,7 +13,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
@@ -366,9 +365,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         return election.started();
     }
 
-/** For how long an earlier leader can still have a read lease. The leader of a term must wait for this time before it serves. */
-public long formerLeaseNanos(long term) {
-return election.lease().remainingNanos(term);
+    /** For how long an earlier leader can still have a read lease. The leader of a term must wait for this time before it serves. */
+    public long formerLeaseNanos(long term) {
+        return election.lease().remainingNanos(term);
     }
 
     /** This member's local view of the cluster. It does not block. */

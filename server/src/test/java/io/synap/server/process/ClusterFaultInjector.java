@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -129,7 +130,11 @@ final class ClusterFaultInjector {
 
     private void flip() throws IOException {
         int victim = killAlone("has a flipped bit");
-        members.damage(victim, random.nextBoolean() ? "log_" : "log-", 20 + random.nextInt(5_000));
+        try {
+            members.damage(victim, random.nextBoolean() ? "log_" : "log-", 20 + random.nextInt(5_000));
+        } catch (NoSuchElementException tooShort) {
+            LOG.info("n{} has written too little since its full sync, so it only restarts", victim);
+        }
         members.write("ready", "without n" + victim);
         members.awaitVoters();
     }

@@ -45,7 +45,8 @@ class ClusterLinearizabilityTest {
             clocks.add(AdjustableWallClock.of(folder.resolve("n" + i)));
         }
         try (NetworkNamespaces hosts = hosts();
-                ClusterProcesses members = ClusterProcesses.on(hosts, folder, "cluster.confirm=" + CONFIRM)) {
+                ClusterProcesses members =
+                        ClusterProcesses.on(hosts, folder, "cluster.confirm=" + CONFIRM, "cluster.reads=member")) {
             disturb(members, hosts);
         }
     }

@@ -79,7 +79,7 @@ final class RoomSubscriberWorkload {
         cursor = message.path("cursor").asText();
         next = offset;
         if (type.equals("event")) {
-            room.see(offset, message.path("data").toString());
+            room.see(offset, message.path("data").asText());
             next++;
             received++;
         }

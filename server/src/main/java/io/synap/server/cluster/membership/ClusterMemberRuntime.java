@@ -325,8 +325,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         } else if (open != null && node.role() == ReplicationRole.REPLICA) {
             try {
                 if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
-return;
-}
+                    return;
+                }
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
                 return;
