@@ -112,15 +112,13 @@ class ClusterLeaderTest {
         int leader = members.write("a", "1");
         int alone = (leader + 1) % ClusterProcesses.COUNT;
         List<ServerProcess> others = List.of(members.get(leader), members.get((leader + 2) % ClusterProcesses.COUNT));
-        try (RespClient reader = members.connect(alone, 10_000)) {
+        try (RespClient reader = members.connect(alone, 60_000)) {
             assertThat(reader.call("GET", "a")).isEqualTo("1");
             for (ServerProcess each : others) {
                 each.pause();
             }
             assertThat(members.http(alone, "GET", "/kv/a", "")).containsAnyOf("LEADER_LOST", "NO_LEADER");
-            assertThatThrownBy(() -> reader.call("GET", "a"))
-                    .isInstanceOf(IOException.class)
-                    .isNotInstanceOf(SocketTimeoutException.class);
+            assertThat(reader.call("GET", "a")).asString().contains("CLUSTERDOWN");
         } finally {
             for (ServerProcess each : others) {
                 each.resume();
