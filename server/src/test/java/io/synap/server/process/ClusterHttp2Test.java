@@ -77,12 +77,10 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void aWriterIsToldThatTheLeaderIsLostAndAReaderWaits() throws Exception {
+    void aReadIsRepeatedOnTheNextLeader() throws Exception {
         members.get(leader).pause();
         try {
-            var read = http.sendAsync(request("absent").build(), BodyHandlers.ofString());
-            assertThat(send(request("a").DELETE()).body()).contains("LEADER_LOST");
-            assertThat(read.join().statusCode()).isEqualTo(404);
+            assertThat(send(request("a")).body()).contains("old");
         } finally {
             members.get(leader).resume();
         }

@@ -221,7 +221,7 @@ class ClusterTest {
     @Tag("ci")
     void anAnswerThatBreaksOffDoesNotLookComplete() throws IOException {
         int leader = members.write("a", "1");
-        String request = "GET /api/v1/kv/live?keys=a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+        String request = "GET /api/v1/logs/stream HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
         try (Socket socket = send(follower(leader).httpPort(), request)) {
             assertThat(socket.getInputStream().read()).isEqualTo('H');
             members.get(leader).kill();
