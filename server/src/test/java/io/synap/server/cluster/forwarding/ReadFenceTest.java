@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -110,6 +111,23 @@ final class ReadFenceTest {
         assertThat(early).isCompletedWithValue(1L);
         assertThat(late).allSatisfy(each -> assertThat(each).isCompletedWithValue(2L));
         assertThat(link.sent).hasSize(3);
+    }
+
+    @Test
+    void memberPassesOnlyWhenItHasAppliedWhatTheLeaderNames() {
+        node.become(ReplicationRole.REPLICA);
+        ReadFence fence = new ReadFence(node, loop.eventLoop());
+        fence.up(link);
+        CompletableFuture<Long> passed = fence.pass();
+        loop.runPendingTasks();
+
+        fence.received(link, responseAt(1).putLong(Long.BYTES, 1));
+        assertThat(passed).isNotDone();
+        log.sequences = ShardSequenceVector.of(_ -> 1);
+        loop.advanceTimeBy(1, TimeUnit.SECONDS);
+        loop.runPendingTasks();
+
+        assertThat(passed).isCompletedWithValue(1L);
     }
 
     private static ByteBuffer responseAt(long time) {
