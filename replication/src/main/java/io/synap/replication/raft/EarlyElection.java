@@ -48,12 +48,16 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     /** How long a majority waits for the other followers, one of which can be a better candidate. */
     private static final long MINORITY_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(150);
 
+    /** Firewalls drop idle connections silently, and a restarted member can have another IP address. */
+    private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private static final int CONNECT_MILLIS_MAX = 500;
     private static final Comparator<LeaderSuspicion> BY_LOG =
             Comparator.comparingLong(LeaderSuspicion::getLastTerm).thenComparingLong(LeaderSuspicion::getLastIndex);
 
     private final RaftGroupClient group;
     private final RaftTermGuard guard;
+    private final LongSupplier clock;
     private final LeaderFailureDetector detector;
     private final FormerLeaderLease lease;
     private final Map<String, Response> responses = new ConcurrentHashMap<>();
@@ -70,6 +74,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
 
     // Confined to the thread.
     private long connectedTerm;
+    private long connectedNanos;
     private long attemptedTerm;
     private boolean suspecting;
     private long suspectedNanos;
@@ -78,6 +83,7 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     EarlyElection(RaftGroupClient group, RaftTermGuard guard, LongSupplier clock) {
         this.group = group;
         this.guard = guard;
+        this.clock = clock;
         this.detector = new LeaderFailureDetector(clock);
         this.lease = new FormerLeaderLease(clock);
     }
@@ -110,6 +116,11 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 lease.onEntries();
             }
         }
+    }
+
+    @Override
+    public void afterAppend() {
+        detector.onReply();
     }
 
     /** Ratis counts a pause of this process as the leader's silence, and would grant a pre-vote after it. */
@@ -179,8 +190,12 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         }
         suspecting = detector.suspects();
         // A round at the start of a term opens the connections and loads the classes that a failover needs.
-        boolean asks = term != connectedTerm || detector.isOverdue();
-        connectedTerm = term;
+        boolean asks =
+                term != connectedTerm || clock.getAsLong() - connectedNanos >= KEEPALIVE_NANOS || detector.isOverdue();
+        if (asks) {
+            connectedTerm = term;
+            connectedNanos = clock.getAsLong();
+        }
         RaftConfiguration configuration = member.getRaftConf();
         if (!(asks || detector.needsProbe())
                 || term == attemptedTerm
@@ -299,8 +314,8 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                     .setPreVote(true)
                     .build());
         } catch (IOException | RuntimeException failed) {
-            // A leader's appends use this connection too.
-            if (member.getInfo().isFollower()) {
+            // A leader's appends use this connection too. A candidate needs another one, and Ratis opens none.
+            if (!member.getInfo().isLeader()) {
                 transport.handleException(other, failed, true);
             }
             throw failed;

@@ -39,6 +39,11 @@ final class LeaderFailureDetector {
         refused = false;
     }
 
+    /** The leader's heartbeat interval begins at this member's last reply, which a slow disk delays. */
+    synchronized void onReply() {
+        heardNanos = clock.getAsLong();
+    }
+
     synchronized void onStreamClosed() {
         streamClosed = true;
     }

@@ -42,6 +42,9 @@ final class RaftTermGuard {
     interface Listener {
         void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException;
 
+        /** An append is on disk, and its reply follows. Must not block. */
+        default void afterAppend() {}
+
         /** False rejects the vote or pre-vote. */
         boolean allowsVote(RequestVoteRequestProto request) throws IOException;
 
@@ -153,8 +156,13 @@ final class RaftTermGuard {
      */
     private CompletableFuture<AppendEntriesReplyProto> appendInOrder(
             RaftServer server, AppendEntriesRequestProto request) throws IOException {
-        CompletableFuture<AppendEntriesReplyProto> reply =
-                server.appendEntriesAsync(request).thenCombine(appended, (own, _) -> own);
+        CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request)
+                .thenCombine(appended, (own, _) -> {
+                    if (own.getResult() == AppendResult.SUCCESS) {
+                        listeners.forEach(Listener::afterAppend);
+                    }
+                    return own;
+                });
         appended = reply.handle((_, _) -> true);
         return reply;
     }

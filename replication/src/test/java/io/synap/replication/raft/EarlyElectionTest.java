@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -130,6 +131,32 @@ final class EarlyElectionTest {
                         .build()))
                 .as("a leader that has stepped down")
                 .isTrue();
+    }
+
+    @Test
+    void theTimeOfAnFsyncIsNotHeldAgainstTheLeader() throws Exception {
+        first.disk = new CompletableFuture<>();
+        var reply = first.guarded.appendEntriesAsync(first.append(LEADER, 1, FIRST, ENTRY));
+        awaitTrue(() -> {
+            first.nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
+            return first.election.suspicion().getSuspects();
+        });
+
+        first.disk.complete(null);
+        reply.get();
+
+        assertThat(first.election.suspicion().getSuspects()).isFalse();
+    }
+
+    @Test
+    void followersKeepTheirConnectionsAliveUnderAHealthyLeader() throws Exception {
+        var member = first.ratis.getDivision(first.id);
+
+        awaitTrue(() -> {
+            first.nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+            first.election.beforeAppend(member, first.append(LEADER, 1, FIRST));
+            return last.asked.get() > 1;
+        });
     }
 
     @Test
