@@ -13,10 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 
-/** Thread-safe. The demo's temporary folder. A file lock tells it from the folder of a demo that got SIGKILL. */
+/**
+ * Thread-safe. The demo's temporary folder. A file lock tells it from the folder of a demo that got SIGKILL. The lock file is named
+ * after its folder, so that a copy that the user has made is kept.
+ */
 record DemoDirectory(Path path, FileChannel lock) {
     private static final String PREFIX = "synap-demo-";
-    private static final String LOCK = "demo.lock";
 
     /** Also deletes the folders that this user's killed demos have left. */
     static DemoDirectory create(Path parent) throws IOException {
@@ -25,19 +27,23 @@ record DemoDirectory(Path path, FileChannel lock) {
             all.forEach(other -> deleteIfAbandoned(other, path));
         }
         // Renamed afterwards, so that no other demo finds the file unlocked.
-        Path unlocked = path.resolve(LOCK + ".new");
+        Path unlocked = path.resolve("lock.new");
         FileChannel lock = FileChannel.open(unlocked, CREATE_NEW, WRITE);
         var _ = lock.lock();
-        Files.move(unlocked, path.resolve(LOCK));
+        Files.move(unlocked, lockFile(path));
         return new DemoDirectory(path, lock);
+    }
+
+    private static Path lockFile(Path folder) {
+        return folder.resolve(folder.getFileName() + ".lock");
     }
 
     private static void deleteIfAbandoned(Path other, Path own) {
         try {
             if (Files.isDirectory(other, NOFOLLOW_LINKS)
                     && Files.getOwner(other, NOFOLLOW_LINKS).equals(Files.getOwner(own))
-                    && Files.exists(other.resolve(LOCK))) {
-                try (FileChannel lock = FileChannel.open(other.resolve(LOCK), WRITE)) {
+                    && Files.exists(lockFile(other))) {
+                try (FileChannel lock = FileChannel.open(lockFile(other), WRITE)) {
                     if (lock.tryLock() != null) {
                         deleteTree(other);
                     }
@@ -50,7 +56,10 @@ record DemoDirectory(Path path, FileChannel lock) {
 
     private static void deleteTree(Path root) throws IOException {
         try (var files = Files.walk(root)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+            // The lock file and its folder come last, so that the next demo finishes an interrupted deletion.
+            Comparator<Path> order = Comparator.<Path, Boolean>comparing(lockFile(root)::startsWith)
+                    .thenComparing(Comparator.reverseOrder());
+            for (Path file : files.sorted(order).toList()) {
                 Files.delete(file);
             }
         } catch (UncheckedIOException unreadable) {

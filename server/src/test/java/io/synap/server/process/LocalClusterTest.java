@@ -102,7 +102,7 @@ class LocalClusterTest {
     @Test
     void demoProcessesRedrivenDeadLettersAndLeavesNothingBehind() throws Exception {
         Files.createFile(
-                Files.createDirectory(folder.resolve("synap-demo-killed")).resolve("demo.lock"));
+                Files.createDirectory(folder.resolve("synap-demo-killed")).resolve("synap-demo-killed.lock"));
         Process demo = start(0, "demo");
         Path log = Path.of(await(demo, "log=(.*)"));
         String console = await(demo, "^(Console: .*|.* has failed.*)");
