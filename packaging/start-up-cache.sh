@@ -12,6 +12,11 @@ make_start_up_caches() {
     [[ -w $program ]] || fail "no permission to write the start-up caches into $program"
     choose_jvm_flags
     rm -f "$cache" "$commands"
+    # Its date does not show an upgrade: unpacked jars keep the date of their build, and a JDK can change in place.
+    if [[ -f $program/synap-cluster.aot ]]; then
+        rm -f "$program"/synap-cluster.aot{,.jdk}
+        note "the cache for cluster members was removed; ${0##*/} aot --cluster makes it again"
+    fi
     # What an interrupted run has left.
     find "$program" -maxdepth 1 -name '*.aot.[0-9]*' -mmin +30 -delete
     folder=$(mktemp -d)

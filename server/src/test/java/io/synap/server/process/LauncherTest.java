@@ -180,6 +180,20 @@ final class LauncherTest {
     }
 
     @Test
+    void aotRemovesTheClusterCacheOfAnEarlierInstallation() throws Exception {
+        simulate(16_384, 2);
+        Files.copy(
+                Path.of("../packaging/start-up-cache.sh"),
+                Files.createDirectory(installed.resolve("packaging")).resolve("start-up-cache.sh"));
+        Path cache = Files.createFile(installed.resolve("server/target/synap-cluster.aot"));
+
+        String output = run(Map.of("JAVA_HOME", folder.resolve("jdk").toString(), "SYNAP_AOT", "on"), "aot");
+
+        assertThat(cache).doesNotExist();
+        assertThat(output).contains("aot --cluster makes it again");
+    }
+
+    @Test
     void aCpuQuotaLimitsTheCores() throws Exception {
         simulate(32_768, 64);
         Path group = Files.createDirectories(folder.resolve("groups/cpu"));
