@@ -307,8 +307,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static PersistenceOptions options(SynapConfig config, ReplicaOfState following) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
-        // A member's writes are durable in the Raft log before they reach this one.
-        boolean syncsTwice = config.cluster().enabled() && settings.fsync() == FsyncPolicy.ALWAYS;
+        // A voter's writes are durable in the Raft log before they reach this one. A spare has no Raft log.
+        boolean syncsTwice =
+                config.cluster().enabled() && following.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
         WalOptions log = new WalOptions(
                 syncsTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
                 direct.ringBytes(),

@@ -1,0 +1,56 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.KvOperation;
+import io.synap.replication.log.OperationLog;
+import io.synap.server.Eventually;
+import io.synap.server.config.SynapConfig;
+import io.synap.server.core.node.OperationBatch;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.node.ShardAccessor;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class SpareFsyncTest {
+    /** A spare has no Raft log, and its reads and deliveries wait for the fsync of its write-ahead log. */
+    @Test
+    void aSpareKeepsFsyncAlways(@TempDir Path data) throws Exception {
+        SynapConfig config = SynapConfig.load(
+                null,
+                Map.of(),
+                List.of(
+                        "persistence.dir=" + data,
+                        "persistence.fsync=always",
+                        "persistence.segment_bytes=8mb",
+                        "cluster.enabled=true",
+                        "cluster.nodes=[n1@127.0.0.1:1]"));
+        try (NodeStorage joining = NodeStorage.open(config, Clock.systemUTC())) {
+            joining.change(joining.following().changed("127.0.0.1:2", true));
+        }
+        try (NodeStorage spare = NodeStorage.open(config, Clock.systemUTC())) {
+            assertThat(spare.replicatedLog()).isNull();
+            OperationLog log = Objects.requireNonNull(spare.persistence()).log();
+            // Stands for a replicated write.
+            spare.node().become(ReplicationRole.REPLICA);
+            spare.node().become(ReplicationRole.PRIMARY);
+            OperationBatch batch = new OperationBatch();
+            batch.add(new KvOperation.Increment(Bytes.utf8("n"), 1));
+            ShardAccessor access = spare.node().newAccess();
+            access.tick();
+            access.write(batch.operation(0), ShardAccessor.noSink());
+            access.endBatch();
+            Eventually.until(() -> log.written() == log.appended());
+
+            assertThat(log.readableEnd().isAfter(log.storedSynced()))
+                    .as("unsynced records are readable")
+                    .isFalse();
+        }
+    }
+}
