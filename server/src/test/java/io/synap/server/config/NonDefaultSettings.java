@@ -144,6 +144,7 @@ final class NonDefaultSettings {
         others.put("cluster.keep_data", "true");
         others.put("cluster.spare", "true");
         others.put("cluster.replace_after_seconds", "0");
+        others.put("cluster.reads", "member");
         others.put("presence.grace_millis", "0");
         others.put("presence.members_max", "20");
         others.put("presence.rooms_max", "30");
