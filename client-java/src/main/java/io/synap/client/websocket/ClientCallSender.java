@@ -305,6 +305,11 @@ final class ClientCallSender implements Runnable {
         fail(flight, lostBefore("the call belongs to an earlier connection"));
     }
 
+    void repeat(OutboundClientCall flight) {
+        flight.repeated = true;
+        backlog.requeue(List.of(flight)).forEach(this::failClosed);
+    }
+
     void answered(OutboundClientCall flight) {
         session.done(flight.number);
         backlog.moved();

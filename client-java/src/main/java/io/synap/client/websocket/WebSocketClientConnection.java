@@ -2,6 +2,7 @@ package io.synap.client.websocket;
 
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.transport.Command;
 import io.synap.client.wire.BadFrameException;
 import io.synap.client.wire.Frames;
 import io.synap.client.wire.WireEvent;
@@ -24,6 +25,9 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     interface Owner {
         /** The call was answered and is no longer in flight; it is completed next. */
         void answered(OutboundClientCall flight);
+
+        /** The call is no longer in flight, and has to be sent again. */
+        void repeat(OutboundClientCall flight);
 
         void event(WireEvent event);
 
@@ -147,7 +151,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
             }
         }
         OutboundClientCall flight = inFlight.remove(id);
-        if (flight != null) {
+        if (flight != null
+                && reason.is(ErrorCode.LEADER_LOST)
+                && flight.call.command().retry() == Command.Retry.FREELY) {
+            owner.repeat(flight);
+        } else if (flight != null) {
             owner.answered(flight);
             flight.call.failed(isOpen(flight, reason) ? undecided(reason) : reason);
         } else if (id == 0) {

@@ -218,6 +218,11 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     }
 
     @Override
+    public void repeat(OutboundClientCall flight) {
+        outbound.repeat(flight);
+    }
+
+    @Override
     public void answered(OutboundClientCall flight) {
         outbound.answered(flight);
     }

@@ -87,6 +87,9 @@ final class ConnectTest {
     void aNameMayHaveAddressesWhereNobodyListens() throws Exception {
         WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
+            public void repeat(OutboundClientCall flight) {}
+
+            @Override
             public void answered(OutboundClientCall flight) {}
 
             @Override

@@ -88,6 +88,23 @@ final class LostConnectionTest {
     }
 
     @Test
+    void aLostLeaderFailsAWriteAndRepeatsARead() throws Exception {
+        Script member = wire -> {
+            wire.fail(wire.performHandshake().next().id(), "LEADER_LOST");
+            wire.fail(wire.next().id(), "LEADER_LOST");
+            wire.answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(member);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            assertThat(TransportFixtures.failure(call(client, TransportFixtures.WRITE))
+                            .code())
+                    .isEqualTo("LEADER_LOST");
+            assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");
+            assertThat(server.accepted()).isEqualTo(1);
+        }
+    }
+
+    @Test
     void theConnectionIsReset() throws Exception {
         endsAndIsMadeAgain(ScriptedServerConnection::reset);
     }
