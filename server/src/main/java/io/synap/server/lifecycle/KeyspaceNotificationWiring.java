@@ -38,9 +38,9 @@ record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
     }
 
     @Override
-    public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
+    public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
         if (loop.hasSubscribers(channel)) {
-            var _ = loop.publish(hub.ownMessage(channel, payload, domain, name));
+            var _ = loop.publish(hub.ownMessage(channel, payload, domain, name, miss));
         }
     }
 }

@@ -26,8 +26,9 @@ public final class KeyspaceNotificationPublisher {
          * the arrays.
          *
          * @param domain whether the name is that of a key or a room
+         * @param miss whether a read has caused it, so that no follower makes the same event
          */
-        void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name);
+        void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss);
     }
 
     /** Maximum number of events in a turn of the event loop. */
@@ -116,14 +117,15 @@ public final class KeyspaceNotificationPublisher {
 
     private void publish(KeyspaceNotification notice) {
         byte[] key = notice.key();
+        boolean miss = notice.event() == KeyspaceEventType.KEYMISS;
         Words words = words(notice.event(), notice.database());
         if (notice.isFor(KeyspaceEventFlags.KEYSPACE)) {
             byte[] channel = Arrays.copyOf(words.keyspace, words.keyspace.length + key.length);
             System.arraycopy(key, 0, channel, words.keyspace.length, key.length);
-            publisher.publish(channel, words.text, notice.domain(), key);
+            publisher.publish(channel, words.text, notice.domain(), key, miss);
         }
         if (notice.isFor(KeyspaceEventFlags.KEYEVENT)) {
-            publisher.publish(words.channel, key, notice.domain(), key);
+            publisher.publish(words.channel, key, notice.domain(), key, miss);
         }
         published.setOpaque(published.getPlain() + 1);
     }

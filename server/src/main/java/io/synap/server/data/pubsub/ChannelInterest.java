@@ -10,16 +10,22 @@ import java.util.Objects;
  * What subscribers on a member have in common, and the leader has to know.
  *
  * @param group the queue group; empty for none
+ * @param full whether it counts only those subscribers of the queue group that have messages waiting
  */
-record ChannelInterest(ChannelPattern pattern, String group) {
+record ChannelInterest(ChannelPattern pattern, String group, boolean full) {
     static ChannelInterest of(PubSubSubscription subscription) {
-        return new ChannelInterest(subscription.pattern(), Objects.requireNonNullElse(subscription.group(), ""));
+        return new ChannelInterest(subscription.pattern(), Objects.requireNonNullElse(subscription.group(), ""), false);
+    }
+
+    ChannelInterest withFull(boolean onlyFull) {
+        return new ChannelInterest(pattern, group, onlyFull);
     }
 
     void writeTo(DataOutputStream out) throws IOException {
         ShardGroupRpcCodec.write(out, pattern.bytes());
         out.writeUTF(pattern.kind().name());
         out.writeUTF(group);
+        out.writeBoolean(full);
     }
 
     static ChannelInterest read(DataInputStream in) throws IOException {
@@ -30,6 +36,6 @@ record ChannelInterest(ChannelPattern pattern, String group) {
             case GLOB -> ChannelPattern.glob(name);
             case SHARD_CHANNEL -> ChannelPattern.shardChannel(name);
         };
-        return new ChannelInterest(pattern, in.readUTF());
+        return new ChannelInterest(pattern, in.readUTF(), in.readBoolean());
     }
 }

@@ -153,7 +153,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     private void enqueue(PubSubMessage message) {
         waiting.add(message);
-        full = true;
+        setFull(true);
         account(message.size());
         while (waiting.size() > options.messagesMax
                 || (waitingBytes > source.limits().bytesMax() && (options.dropOldest || waiting.size() > 1))
@@ -173,6 +173,13 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             dropped++;
             gapBefore = gone;
         }
+    }
+
+    private void setFull(boolean hasWaiting) {
+        if (full != hasWaiting && !options.group.isEmpty()) {
+            topics.values().forEach(each -> source.hub().reportFull(each, hasWaiting));
+        }
+        full = hasWaiting;
     }
 
     private void account(long bytes) {
@@ -252,7 +259,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     @Override
     public void resume() {
         resumed = true;
-        full = !waiting.isEmpty();
+        setFull(!waiting.isEmpty());
         if (closed || (waiting.isEmpty() && dropped == 0)) {
             return;
         }
@@ -263,7 +270,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
         if (!closed && waiting.isEmpty()) {
             sendGap();
         }
-        full = !waiting.isEmpty();
+        setFull(!waiting.isEmpty());
         flush();
     }
 

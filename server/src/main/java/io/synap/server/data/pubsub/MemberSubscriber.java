@@ -22,6 +22,9 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
     /** One subscription for all subscribers; in a queue group one for each, so that they get equal shares. */
     private final Map<ChannelInterest, List<PubSubSubscription>> subscriptions = new HashMap<>();
 
+    /** The number of full subscribers in each queue group that has any. */
+    private final Map<ChannelInterest, Integer> full = new HashMap<>();
+
     /** The message that can still arrive through further subscriptions. */
     private @Nullable PubSubMessage pending;
 
@@ -39,7 +42,22 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
 
     @Override
     public void set(DataInputStream key, int subscribers) throws IOException {
-        ChannelInterest interest = ChannelInterest.read(key);
+        ChannelInterest reported = ChannelInterest.read(key);
+        ChannelInterest interest = reported.withFull(false);
+        int fullBefore = full.getOrDefault(interest, 0);
+        if (reported.full()) {
+            full.compute(interest, (_, _) -> subscribers == 0 ? null : subscribers);
+        } else {
+            resize(interest, subscribers);
+        }
+        int fullAfter = full.getOrDefault(interest, 0);
+        List<PubSubSubscription> present = subscriptions.getOrDefault(interest, List.of());
+        for (int i = 0; i < Math.min(present.size(), Math.max(fullBefore, fullAfter)); i++) {
+            present.get(i).reportedFull = i < fullAfter;
+        }
+    }
+
+    private void resize(ChannelInterest interest, int subscribers) {
         List<PubSubSubscription> present = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
         int wanted = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
         while (present.size() < wanted) {
@@ -68,8 +86,7 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
 
     @Override
     public void receive(PubSubMessage message, PubSubSubscription through) {
-        if (message.isOfServer() && through.group() == null) {
-            // The member makes the same notification when it applies the write.
+        if (message.isReplayed() && through.group() == null) {
             return;
         }
         if (!message.equals(pending)) {

@@ -227,7 +227,7 @@ public final class PubSubDispatcher {
         if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
             return 0;
         }
-        if (message.isOfServer() && hub.isFollowing()) {
+        if (message.isReplayed() && hub.isFollowing()) {
             // Each member makes this notification, and a queue group gets only that of the leader.
             return send(new RoutedPubSubMessage(message, route, List.of()));
         }

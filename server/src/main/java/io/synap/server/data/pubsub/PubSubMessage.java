@@ -27,10 +27,12 @@ public final class PubSubMessage {
     static final class Subject {
         private final PermissionDomain domain;
         private final byte[] name;
+        private final boolean miss;
 
-        Subject(PermissionDomain domain, byte[] name) {
+        Subject(PermissionDomain domain, byte[] name, boolean miss) {
             this.domain = domain;
             this.name = name;
+            this.miss = miss;
         }
     }
 
@@ -70,6 +72,7 @@ public final class PubSubMessage {
         if (subject != null) {
             out.writeUTF(subject.domain.name());
             ShardGroupRpcCodec.write(out, subject.name);
+            out.writeBoolean(subject.miss);
         }
     }
 
@@ -79,13 +82,19 @@ public final class PubSubMessage {
                 this,
                 in.readLong(),
                 in.readBoolean()
-                        ? new Subject(PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.bytes(in))
+                        ? new Subject(
+                                PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.bytes(in), in.readBoolean())
                         : null);
     }
 
     /** The ID that clients see: its {@link #id} on the leader. */
     long originId() {
         return originId;
+    }
+
+    /** Whether it reports a write, so that each member makes the same message when it applies that write. */
+    boolean isReplayed() {
+        return subject != null && !subject.miss;
     }
 
     /** Whether the server has published it about a key or a room. */

@@ -27,7 +27,7 @@ final class PubSubQueueGroup {
     }
 
     ChannelInterest interest() {
-        return new ChannelInterest(pattern, name);
+        return new ChannelInterest(pattern, name, false);
     }
 
     /** The same in all shard groups. */
@@ -61,7 +61,7 @@ final class PubSubQueueGroup {
         for (int i = 0; i < members.size(); i++) {
             PubSubSubscription each = members.get((first + i) % members.size());
             if (each.accepts(message)) {
-                if (!each.subscriber().isFull()) {
+                if (!each.reportedFull && !each.subscriber().isFull()) {
                     return each;
                 }
                 if (second == null) {

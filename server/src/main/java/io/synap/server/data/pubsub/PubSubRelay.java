@@ -35,7 +35,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private final LeaderTracker leadership;
     private final PublishGate gate;
 
-    /** Whether there was an election since the last complete registration. */
+    /** Whether there was an election or a transfer since the last complete registration. */
     private final AtomicBoolean failover = new AtomicBoolean(true);
 
     private PubSubRelay(PubSubService hub, DataNode node, Executor timeout) {
@@ -138,7 +138,15 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         CachedChannelSubscribers route = hub.route(message.channel(), copy.isSharded());
         RoutedPubSubMessage delivery =
                 RoutedPubSubMessage.of(message, route, group -> groups.contains(group.interest()));
-        hub.deliver(message.isOfServer() ? delivery.onlyQueueGroups() : delivery);
+        hub.deliver(message.isReplayed() ? delivery.onlyQueueGroups() : delivery);
+    }
+
+    @Override
+    protected void linked(MemberLink opened) {
+        if (leadership.hasResigned(opened.peer())) {
+            // Its leadership transfer was aborted.
+            failover.set(true);
+        }
     }
 
     @Override

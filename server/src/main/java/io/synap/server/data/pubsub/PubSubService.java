@@ -194,6 +194,7 @@ public final class PubSubService {
         if (!subscription.isRemote()) {
             unsubscribed.increment();
             register(subscription, -1);
+            reportFull(subscription, false);
         }
     }
 
@@ -208,6 +209,15 @@ public final class PubSubService {
         // After a failover, the client of a connectionless subscriber could not reach this node to end it.
         if (present != null && !(subscription.subscriber() instanceof ConnectionlessSubscribers.NoOpSubscriber)) {
             present.add(ChannelInterest.of(subscription), change);
+        }
+    }
+
+    /** Lets the leader prefer other subscribers of a queue group while this one is full. Called on its event loop. */
+    void reportFull(PubSubSubscription subscription, boolean full) {
+        PubSubRelay present = relay;
+        if (present != null && subscription.group() != null && subscription.reportedFull != full) {
+            subscription.reportedFull = full;
+            present.add(ChannelInterest.of(subscription).withFull(true), full ? 1 : -1);
         }
     }
 
@@ -269,8 +279,9 @@ public final class PubSubService {
      * Creates a message of the server itself about a key or a room, only for subscribers that may read it. Its channel can contain
      * the name and has no maximum length.
      */
-    public PubSubMessage ownMessage(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
-        PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name);
+    public PubSubMessage ownMessage(
+            byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
+        PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, miss);
         return new PubSubMessage(channel, payload, false, Map.of(), ids.incrementAndGet(), clock.millis(), subject);
     }
 

@@ -17,6 +17,9 @@ public final class PubSubSubscription {
     /** The number of subscribers that it stands for. Guarded by the lock of {@link SubscriptionIndex}. */
     int size = 1;
 
+    /** Whether its subscriber is registered with the leader as full. Written on its event loop. */
+    volatile boolean reportedFull;
+
     PubSubSubscription(
             PubSubSubscriberState member,
             PatternSubscribers subscribers,

@@ -113,6 +113,16 @@ public final class SteppedMemberLinks implements AutoCloseable {
         nodes.get(leader).become(ReplicationRole.PRIMARY);
     }
 
+    /** The leader resigns, finds no successor, and leads again without an election. */
+    public void abortHandover(int leader) {
+        DataNode node = nodes.get(leader);
+        node.become(ReplicationRole.LOADING);
+        leadership(node).links().asLeader().links().forEach(MemberLink::close);
+        nodes.forEach(each -> leadership(each).resigned("n" + leader));
+        node.become(ReplicationRole.REPLICA);
+        node.become(ReplicationRole.PRIMARY);
+    }
+
     /** Links members to the leader, and delivers everything. */
     public void link(int... members) {
         DataNode leader = nodes.stream()

@@ -23,7 +23,8 @@ class KeyspaceNotificationPublisherTest {
                 }
 
                 @Override
-                public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
+                public void publish(
+                        byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
                     published.add(new String(channel, StandardCharsets.US_ASCII) + " "
                             + new String(payload, StandardCharsets.US_ASCII));
                 }

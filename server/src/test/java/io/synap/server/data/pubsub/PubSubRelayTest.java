@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.PermissionDomain;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.SteppedMemberLinks;
+import io.synap.server.core.dispatch.SubscriptionEvent;
+import io.synap.server.core.dispatch.SubscriptionSink;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -14,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +70,48 @@ class PubSubRelayTest {
         @Override
         public EffectivePermissions rights() {
             return rights;
+        }
+    }
+
+    /** A client in the queue group "g" that takes as many messages as it has credit. */
+    private final class Worker implements SubscriptionSink {
+        final ChannelSubscription subscription;
+        int credit;
+
+        Worker(int member) {
+            subscription = new ChannelSubscription(
+                    new ChannelSubscriptionSource(
+                            hubs.get(member), new SlowSubscriberLimits(99, 1 << 20, false), 1, new SplittableRandom(1)),
+                    new ChannelSubscription.Options("worker", List.of("news"), "g", 99, false, false),
+                    this,
+                    ClientIdentity.OPEN);
+            subscription.subscribe();
+            subscription.resume();
+        }
+
+        @Override
+        public EventExecutor loop() {
+            return cluster.loop();
+        }
+
+        @Override
+        public int capacity() {
+            return credit;
+        }
+
+        @Override
+        public void send(SubscriptionEvent event) {
+            credit--;
+        }
+
+        @Override
+        public void flush(long awaited) {
+            // It has no buffer.
+        }
+
+        @Override
+        public void end(SynapException reason) {
+            throw new AssertionError(reason);
         }
     }
 
@@ -136,14 +183,45 @@ class PubSubRelayTest {
     }
 
     @Test
+    void aQueueGroupSkipsAFullSubscriberOfAnotherMember() {
+        Worker slow = new Worker(1);
+        Reader fast = new Reader(2, "news", "g");
+        assertThat(shareOfTen(fast)).isEqualTo(9);
+        slow.credit = 6;
+        slow.subscription.resume();
+        assertThat(shareOfTen(fast)).isEqualTo(5);
+        assertThat(shareOfTen(fast)).isEqualTo(9);
+        slow.subscription.close();
+        assertThat(shareOfTen(new Reader(1, "news", "g"))).isEqualTo(5);
+    }
+
+    private int shareOfTen(Reader reader) {
+        cluster.deliver();
+        reader.got.clear();
+        for (int i = 0; i < 10; i++) {
+            publish(0, "m" + i);
+            cluster.deliver();
+        }
+        return reader.got.size();
+    }
+
+    @Test
+    void anAbortedHandoverCountsAsAFailover() {
+        Reader reader = new Reader(1);
+        cluster.abortHandover(0);
+        cluster.link(1, 2);
+        assertThat(reader.got).containsExactly("failover");
+    }
+
+    @Test
     void aKeyspaceNotificationOfAllMembersArrivesOnce() {
         Reader plain = new Reader(1);
         Reader forbidden = new Reader(1, "news", "g");
         Reader shared = new Reader(1, "news", "g");
         forbidden.rights = EffectivePermissions.NONE;
         cluster.deliver();
-        hubs.forEach(hub ->
-                hub.loop(cluster.loop()).publish(hub.ownMessage(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"))));
+        hubs.forEach(hub -> hub.loop(cluster.loop())
+                .publish(hub.ownMessage(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"), false)));
         cluster.deliver();
         assertThat(plain.got).containsExactly("set");
         assertThat(shared.got).containsExactly("set");

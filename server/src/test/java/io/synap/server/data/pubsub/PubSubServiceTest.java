@@ -216,9 +216,14 @@ class PubSubServiceTest {
             subscribe(each, ChannelPattern.levels("c"), "workers");
         }
         for (String key : List.of("b1", "b2", "a")) {
-            on(first, () -> hub.publish(hub.ownMessage(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key))));
+            on(
+                    first,
+                    () -> hub.publish(hub.ownMessage(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
         }
-        on(first, () -> hub.publish(hub.ownMessage(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"))));
+        on(
+                first,
+                () -> hub.publish(
+                        hub.ownMessage(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
         settle();
         assertThat(some.got).contains("c a").allMatch("c a"::equals);
         assertThat(all.got).contains("c b1", "c b2", "c a", "c room a");

@@ -34,7 +34,7 @@ public final class KeyspaceNotificationCollector implements KeyspaceNotification
     }
 
     @Override
-    public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name) {
+    public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
         messages.add(text(channel) + " " + text(payload));
     }
 
