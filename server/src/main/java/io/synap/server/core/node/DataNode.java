@@ -188,7 +188,7 @@ public final class DataNode {
             Reference.reachabilityFence(writer);
         }
         if (leadership() == null) {
-            // A replica refuses their pops. A member of a cluster closes their connections instead.
+            // A replica refuses their pops. A member of a cluster moves them to the next leader.
             waiters.wakeForKeys();
         }
         keyChanges.allChanged();

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     private @Nullable ChannelHandlerContext context;
 
     private RelayCheckpoint.Session session;
+    private ClientIdentity identity;
     private long receivedBytes;
     private long answeredBytes;
     private int flags;
@@ -29,6 +31,7 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         this.connection = connection;
         this.replyMode = replyMode;
         this.session = connection.client().session();
+        this.identity = connection.client().identity();
     }
 
     /** No further request may start. The member gets them back when the others have their replies. */
@@ -79,12 +82,15 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         }
         RelayCheckpoint.Session before = session;
         session = connection.client().session();
+        boolean loggedIn = !identity.equals(connection.client().identity());
+        identity = connection.client().identity();
         hasWritten = false;
         answeredBytes = answered;
         flags = present;
-        var _ = own.write(
-                new RelayCheckpoint(answered, present, session.equals(before) ? null : session).frame(own.alloc()),
-                own.voidPromise());
+        RelayCheckpoint checkpoint = loggedIn
+                ? new RelayCheckpoint(answered, present | RelayCheckpoint.LOGGED_IN, session)
+                : new RelayCheckpoint(answered, present, session.equals(before) ? null : session);
+        var _ = own.write(checkpoint.frame(own.alloc()), own.voidPromise());
         return true;
     }
 

@@ -307,6 +307,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         upstream = opened;
         attached = true;
         client.replyMode(RespClientState.ReplyMode.ON);
+        // Only the leader would see a READWRITE.
+        client.allowsStaleReads(false);
         stay(false);
     }
 
@@ -351,7 +353,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         RelayCheckpoint.Session session = checkpoint.session();
         if (session != null) {
             client.restore(session);
-            if (!session.login().equals(client.login())) {
+            if (has(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.login())) {
                 login(session.login().getFirst(), session.login().getLast());
             }
         }

@@ -35,6 +35,9 @@ public record RelayCheckpoint(
     /** The leadership has ended. No request after the offset was executed, and none will be. */
     public static final int RELEASED = 1 << 4;
 
+    /** The client has another identity than at the last checkpoint. Its password can be the same, as for a recreated user. */
+    public static final int LOGGED_IN = 1 << 5;
+
     /** The state with which a connection continues at the next leader. */
     public record Session(
             boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {}

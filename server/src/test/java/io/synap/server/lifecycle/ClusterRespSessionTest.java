@@ -1,0 +1,98 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.server.Eventually;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The state of a Redis connection that a member and its leader both need, in a cluster with accounts. */
+@Timeout(120)
+@Tag("nightly")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ClusterRespSessionTest {
+    private final List<RespClient> clients = new ArrayList<>();
+    private InProcessCluster cluster;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws IOException {
+        cluster = new InProcessCluster(folder, "pubsub.notify_keyspace_events=Km");
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        for (RespClient each : clients) {
+            each.close();
+        }
+        cluster.close();
+    }
+
+    private RespClient connect(String member, String... commands) throws IOException {
+        RespClient client = new RespClient(cluster.member(member).respPort(), 30_000);
+        clients.add(client);
+        assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+        for (String each : commands) {
+            assertThat(call(client, each)).doesNotContain("ErrorReply");
+        }
+        return client;
+    }
+
+    private static String call(RespClient client, String command) throws IOException {
+        return String.valueOf(client.call(command.split(" ", -1)));
+    }
+
+    @Test
+    void aHandoverInvalidatesEverythingAtTheTargetOfARedirect() throws IOException {
+        RespClient target = connect(cluster.leader());
+        String id = call(target, "CLIENT ID");
+        call(target, "SUBSCRIBE __redis__:invalidate");
+        RespClient reader = connect(cluster.leader(), "CLIENT TRACKING ON REDIRECT " + id, "GET cached");
+        cluster.transferTo(cluster.followers().getFirst());
+        assertThatThrownBy(reader::receive).isInstanceOf(IOException.class);
+        assertThat(target.receive()).hasToString("[message, __redis__:invalidate, null]");
+    }
+
+    @Test
+    void aSubscriberOnAFollowerGetsTheKeyMissesOfTheLeader() throws IOException {
+        String subscribe = "SUBSCRIBE __keyspace@0__:absent";
+        RespClient onFollower = connect(cluster.followers().getFirst(), subscribe);
+        RespClient onLeader = connect(cluster.leader(), subscribe);
+        RespClient reader = connect(cluster.leader(), "GET absent");
+        assertThat(onLeader.receive()).asString().endsWith("keymiss]");
+        call(reader, "PUBLISH __keyspace@0__:absent end");
+        assertThat(onFollower.receive()).asString().endsWith("keymiss]");
+        assertThat(onFollower.receive()).asString().endsWith("end]");
+    }
+
+    @Test
+    void aForwardedReadWriteHoldsAfterAHandover() throws IOException {
+        List<String> followers = cluster.followers();
+        RespClient client = connect(followers.getFirst(), "READONLY", "PUBLISH news hello", "READWRITE");
+        cluster.transferTo(followers.getLast());
+        Eventually.until(() -> cluster.leader().equals(followers.getLast()));
+        assertThat(call(client, "GET key")).contains("MOVED");
+    }
+
+    @Test
+    void aSecondLoginWithTheSamePasswordReachesTheMember() throws IOException {
+        String create = "ACL SETUSER app on >a-long-password ~app:* &app:* +@all";
+        String login = "AUTH app a-long-password";
+        connect(cluster.leader(), create);
+        RespClient client = connect(cluster.followers().getFirst(), "GET app:a", login, "GET app:a");
+        connect(cluster.leader(), "ACL DELUSER app", create);
+        assertThat(call(client, "GET app:a")).contains("ErrorReply");
+        assertThat(call(client, login)).isEqualTo("OK");
+        assertThat(call(client, "SUBSCRIBE app:news")).isEqualTo("[subscribe, app:news, 1]");
+    }
+}
