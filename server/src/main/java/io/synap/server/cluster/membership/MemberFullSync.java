@@ -17,6 +17,7 @@ import io.synap.server.cluster.replica.ReplicationService;
 import io.synap.server.config.ClusterConfig;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
@@ -35,6 +36,7 @@ public final class MemberFullSync implements AutoCloseable {
     private static final long POLL_MILLIS = 200;
     private static final long CHECK_MILLIS = 5_000;
     private static final int MISSES_MAX = 3;
+    private static final int FAST_POLLS_MAX = 100;
 
     private final RaftGroupClient group;
     private final String self;
@@ -49,6 +51,7 @@ public final class MemberFullSync implements AutoCloseable {
     private int misses;
 
     private boolean hasLoggedStandby;
+    private int fastPollsLeft;
 
     /**
      * @param group as the configuration names it
@@ -87,7 +90,7 @@ public final class MemberFullSync implements AutoCloseable {
         long checked = System.nanoTime();
         try (leader) {
             leader.start();
-            while (!closing.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+            while (awaitPoll()) {
                 SpareLeaderTracker.LeaderView view = leader.poll(source().sequences());
                 if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
                     switchSourceIfLost(view);
@@ -117,6 +120,25 @@ public final class MemberFullSync implements AutoCloseable {
                 LOG.debug("the full sync has ended while the server stops", failed);
             }
         }
+    }
+
+    /**
+     * Returns false if this is closed. After the loss of the member link it waits less, because the next leader holds publishers only
+     * briefly.
+     */
+    private boolean awaitPoll() throws InterruptedException {
+        for (long waited = 0; waited < POLL_MILLIS; waited += LeaderTracker.LOOK_MILLIS) {
+            if (closing.await(LeaderTracker.LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+            if (Objects.requireNonNull(node.leadership()).links().toLeader() != null) {
+                fastPollsLeft = FAST_POLLS_MAX;
+            } else if (fastPollsLeft > 0) {
+                fastPollsLeft--;
+                break;
+            }
+        }
+        return true;
     }
 
     /** Whether subscribers wait for events that the source does not send. */
