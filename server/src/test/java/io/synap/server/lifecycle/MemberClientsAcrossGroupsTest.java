@@ -11,6 +11,7 @@ import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.process.FaultProxy;
+import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -109,6 +110,23 @@ class MemberClientsAcrossGroupsTest {
         other.close();
         other = new InProcessServerFixture(folder.resolve("m1"), otherSettings);
         allReceive(sockets, "third");
+    }
+
+    @Test
+    void channelMessagesOfAnotherGroupReachEachMemberOnce() throws Exception {
+        List<JsonWebSocketClient> sockets = new ArrayList<>();
+        for (String member : InProcessCluster.VOTERS) {
+            sockets.add(cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'channels':['news']}"));
+        }
+        try (RespClient publisher = new RespClient(other.respPort(), 30_000)) {
+            assertThat(publisher.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            for (String text : List.of("first", "second")) {
+                assertThat(publisher.call("PUBLISH", "news", text)).isInstanceOf(Long.class);
+                for (JsonWebSocketClient each : sockets) {
+                    assertNext(each, text);
+                }
+            }
+        }
     }
 
     private static void allReceive(List<JsonWebSocketClient> sockets, String text) throws InterruptedException {
