@@ -104,6 +104,7 @@ public final class KeyDescriptors {
             .takes(optional(KEY, KvFields.KEYS))
             .answers(CommonCommandFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
+            .with(CommandTrait.ON_LEADER)
             .countedAs("exists");
     static final CommandSpec KEY_RENAME = TWO_KEYS.modify("key.rename", "Renames a key.")
             .redis("RENAME", 3, KeySpec.TWO)

@@ -2,6 +2,7 @@ package io.synap.server.transport.websocket;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.RetrySafety;
@@ -54,12 +55,24 @@ final class ForwardedRequest {
     }
 
     /** Whether later commands of the connection must see its effect. They overtake a command that waits, as on a single server. */
-    boolean writes() {
+    private boolean writes() {
         CommandSpec command = call.command();
         return command == null
                 || ((command.mayWrite() || command.permission() != Permission.READ)
                         && !command.waits()
                         && call.subscriptionName() == null);
+    }
+
+    /** Whether a single server would answer it before it starts the next command. Extensions answer on other threads. */
+    boolean isSequential() {
+        CommandSpec command = call.command();
+        return command == null || writes() || (!command.waits() && command.family() != CommandFamily.LOGS);
+    }
+
+    /** Whether a later read must not overtake it. A blocking pop executes at once if there is an element. */
+    boolean precedes(CommandSpec read) {
+        CommandSpec command = call.command();
+        return command == null || !command.waits() || (command.writes() && command.domain() == read.domain());
     }
 
     /** Takes it back from its link, to be sent after a pause. */

@@ -42,7 +42,7 @@ final class ShardGroupForwarder {
         long heldShards;
 
         boolean forLeader;
-        boolean write;
+        boolean sequential;
 
         /** Whether one would be overtaken by a request to the own leader. */
         boolean elsewhere;
@@ -61,7 +61,7 @@ final class ShardGroupForwarder {
     /** Groups for which a request has waited without success. Further ones fail at once, so that they do not hold up the connection. */
     private final Set<Integer> leaderless = new HashSet<>();
 
-    /** A request that may end a subscription, or that runs here after earlier writes. Commands wait for it. */
+    /** A request that may end a subscription, or that runs here after earlier ones. Commands wait for it. */
     private @Nullable ForwardedRequest closing;
 
     private boolean retryScheduled;
@@ -105,7 +105,7 @@ final class ShardGroupForwarder {
         String follows = subscriptions.takeAsked();
         ForwardedRequest request = new ForwardedRequest(call, shard, follows == null ? shards : 0, follows);
         requests.put(call.number(), request);
-        if (call.awaitsWrites() || (follows != null && !call.commandName().equals("subscription.credit"))) {
+        if (call.awaitsEarlier() || (follows != null && !call.isCredit())) {
             closing = request;
         }
         subscriptions.reserve(call, shard);
@@ -158,7 +158,7 @@ final class ShardGroupForwarder {
 
     private void note(ForwardedRequest request, Predecessors before) {
         before.forLeader |= request.isForLeader();
-        before.write |= request.writes();
+        before.sequential |= request.isSequential();
         if (request.link == null) {
             before.heldShards |= request.shards;
             before.elsewhere |= request.follows == null;
@@ -173,8 +173,8 @@ final class ShardGroupForwarder {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
         }
-        if (request.call.awaitsWrites()) {
-            if (connection.loop().isFollower() ? !before.write : !before.forLeader) {
+        if (request.call.awaitsEarlier()) {
+            if (connection.loop().isFollower() ? !before.sequential : !before.forLeader) {
                 executeHere(request);
             }
         } else if (now - request.deadlineNanos > 0) {

@@ -59,7 +59,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     private boolean resubscription;
     private boolean numbered;
-    private boolean awaitsWrites;
+    private boolean awaitsEarlier;
 
     /** Whether it is a command that only the subscription of the path knows. */
     private boolean forPath;
@@ -133,9 +133,14 @@ final class WebSocketCommandCall extends WebSocketCall {
         return forPath;
     }
 
-    /** Whether it runs here once the connection's earlier writes are answered. */
-    boolean awaitsWrites() {
-        return awaitsWrites;
+    /** Whether it runs here once the connection's earlier requests are answered. */
+    boolean awaitsEarlier() {
+        return awaitsEarlier;
+    }
+
+    /** Flow control neither waits for other commands nor delays them. */
+    boolean isCredit() {
+        return commandName().equals("subscription.credit");
     }
 
     int repeats() {
@@ -173,16 +178,16 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     protected RequestRoute route(CommandSpec command) {
         RequestRoute route = WebSocketRequestRouting.route(this, command);
-        awaitsWrites = route == RequestRoute.FENCED
-                && connection.commands().hasForwardedBefore(number, ForwardedRequest::writes);
+        awaitsEarlier = (route == RequestRoute.FENCED || (route == RequestRoute.LOCAL && !isCredit()))
+                && connection.commands().hasForwardedBefore(number, ForwardedRequest::isSequential);
         if (route == RequestRoute.FORWARDED && connection.commands().link() == null) {
             // On a node that was just elected, these wait for the requests that the former leader had.
-            awaitsWrites = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
+            awaitsEarlier = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
             if (command.has(CommandTrait.LEADER_SUBSCRIPTION)) {
                 subscriptionName(connection.session().name(payload, subscriptionName()));
             }
         }
-        return awaitsWrites ? RequestRoute.FORWARDED : route;
+        return awaitsEarlier ? RequestRoute.FORWARDED : route;
     }
 
     @Override

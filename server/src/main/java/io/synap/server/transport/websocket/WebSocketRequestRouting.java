@@ -40,8 +40,8 @@ final class WebSocketRequestRouting {
         if (isUnknown || command.family() == CommandFamily.CONNECTION) {
             return RequestRoute.LOCAL;
         }
-        boolean readsHere =
-                loop.isMemberRead(command) && !commands.hasForwardedBefore(call.number(), each -> !each.call.waits());
+        boolean readsHere = loop.isMemberRead(command)
+                && !commands.hasForwardedBefore(call.number(), each -> each.precedes(command));
         return readsHere ? RequestRoute.FENCED : RequestRoute.FORWARDED;
     }
 
