@@ -3,7 +3,12 @@ package io.synap.server.transport.websocket;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.DuplexChannel;
 
-/** The closing handshake of one connection (RFC 6455, section 7). Confined to its event loop. */
+/**
+ * The closing handshake of one connection (RFC 6455, section 7). Confined to its event loop.
+ *
+ * <p>A single server has executed a client's commands when it reads the end of the connection. A member may still have to forward
+ * them, so it delays its close frame, or lingers without a socket.
+ */
 final class ClosingHandshake {
     /** The timeout for the client's close frame. */
     private static final long CLIENT_NANOS_MAX = 5_000_000_000L;
@@ -13,6 +18,7 @@ final class ClosingHandshake {
     private boolean started;
     private boolean clientClosed;
     private boolean finished;
+    private boolean lingering;
     private int code = CloseCode.ABNORMAL;
     private long startNanos;
 
@@ -40,6 +46,21 @@ final class ClosingHandshake {
         clientClosed = true;
     }
 
+    void clientClosed(int clientCode) {
+        code = started ? code : clientCode;
+        clientClosed = true;
+    }
+
+    /** The socket is closed, and commands still have to be forwarded. */
+    void linger() {
+        lingering = true;
+        startNanos = System.nanoTime();
+    }
+
+    boolean isLingering() {
+        return lingering;
+    }
+
     boolean isClientClosed() {
         return clientClosed;
     }
@@ -51,7 +72,7 @@ final class ClosingHandshake {
 
     /** Closes the connection when both sides have sent their close frame and all output is sent. */
     void finish() {
-        if (clientClosed && !finished && output.isEmpty()) {
+        if (started && clientClosed && !finished && output.isEmpty()) {
             finished = true;
             output.whenSent(this::endOutput);
         }
@@ -69,8 +90,12 @@ final class ClosingHandshake {
         }
     }
 
+    boolean isOverdue(long now) {
+        return now - startNanos > CLIENT_NANOS_MAX;
+    }
+
     void checkTimeout(long now) {
-        if (now - startNanos > CLIENT_NANOS_MAX) {
+        if (isOverdue(now)) {
             abort();
         }
     }

@@ -173,7 +173,12 @@ final class ShardGroupForwarder {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
         }
-        if (request.call.awaitsEarlier()) {
+        boolean hasLeft = connection.isClosed() || connection.closing().isLingering();
+        if (hasLeft && (request.call.waits() || request.call.subscriptionName() != null)) {
+            // Nobody would take its deliveries.
+            subscriptions.ended(request.call.number());
+            remove(request.call.number()).call.abandon();
+        } else if (request.call.awaitsEarlier()) {
             if (connection.loop().isFollower() ? !before.sequential : !before.forLeader) {
                 executeHere(request);
             }
@@ -372,7 +377,7 @@ final class ShardGroupForwarder {
                 || subscriptions.isAnyOn(link)
                 || (isOwn && failover().dependsOnLeader());
         boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
-        if (code == CloseCode.DISCONNECTED || (isUsed && !hasFailed)) {
+        if (code == CloseCode.DISCONNECTED || connection.closing().isLingering() || (isUsed && !hasFailed)) {
             connection.close(code, reason);
         } else if (isUsed && (link.isCut() || !connection.loop().servesOwnClients())) {
             failover().closeWithLeaderLost();

@@ -1,7 +1,10 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.server.core.limit.ConnectionBufferBudget;
+import io.synap.server.core.security.ConnectionAuthState;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */
 final class WebSocketActivityTracker {
@@ -16,6 +19,8 @@ final class WebSocketActivityTracker {
     private final WebSocketSettings settings;
     private final long openedNanos;
     private long heldBytes;
+    private long bytesAfterTurn;
+    private boolean hasLargeReply;
     private long receivedNanos;
     /** Start of the idle time, unless the client has sent something since. */
     private long idleSinceNanos;
@@ -32,11 +37,6 @@ final class WebSocketActivityTracker {
         this.pingedNanos = now;
         this.idleSinceNanos = now;
         this.stalledSinceNanos = now;
-    }
-
-    /** Whether the client has had enough time to authenticate. */
-    boolean isLoginOverdue(long now) {
-        return now - openedNanos > LOGIN_NANOS_MAX;
     }
 
     /** Restarts the idle time: the client has not read all output, so it cannot have seen a ping either. */
@@ -71,6 +71,39 @@ final class WebSocketActivityTracker {
 
     void heldBytes(long bytes) {
         heldBytes = bytes;
+    }
+
+    void largeReplyWritten() {
+        hasLargeReply = true;
+    }
+
+    /**
+     * The setting that the buffers exceed at the end of a turn; null for none. Replies were admitted before their commands.
+     *
+     * @param isUnadmitted whether the turn has buffered events or input
+     */
+    @Nullable
+    String exceededLimit(boolean isUnadmitted, long outputBytes, ConnectionBufferBudget budget) {
+        long before = bytesAfterTurn;
+        bytesAfterTurn = heldBytes;
+        hasLargeReply &= outputBytes > SPARED_BYTES;
+        if (!isUnadmitted || hasLargeReply || heldBytes <= before) {
+            return null;
+        }
+        if (heldBytes > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
+            return "websocket.output_bytes_max";
+        }
+        return heldBytes > SPARED_BYTES && budget.isExceeded() ? "websocket.buffers_bytes_max" : null;
+    }
+
+    /** Why the client loses its connection: it has not authenticated in time, or other permissions allowed its work. Null for neither. */
+    @Nullable
+    String lostAuthorization(ConnectionAuthState client, long now, BooleanSupplier hasWork) {
+        boolean changed = client.hasChanged();
+        if (!client.identity().isValid() && (changed || now - openedNanos > LOGIN_NANOS_MAX)) {
+            return "the client is not authenticated";
+        }
+        return changed && hasWork.getAsBoolean() ? "the permissions of the client have changed" : null;
     }
 
     /** Whether a ping is due. The caller must then send it. */

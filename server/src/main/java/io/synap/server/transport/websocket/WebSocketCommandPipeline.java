@@ -315,6 +315,13 @@ final class WebSocketCommandPipeline {
         return forwarder != null && forwarder.hasBefore(number, which);
     }
 
+    /** Whether commands of a disconnected client are left. None may outlast a failover: the client can have written elsewhere since. */
+    boolean canForwardRest(boolean hasInput) {
+        boolean isLeft = hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)
+                || ((hasInput || requests != null) && connection.loop().isFollower());
+        return isLeft && link == null && connection.loop().readyLeader() != null;
+    }
+
     void resubscribe(WebSocketCommandCall call) {
         inFlight++;
         forward(call, ShardGroupTopology.LEADER, 0);

@@ -14,7 +14,6 @@ import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.hook.HookClient;
-import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.ProtocolUpgrade;
 import io.synap.server.transport.http.ShardGroupConnector;
@@ -52,8 +51,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     private @Nullable ConnectionSubscriptionSink pathSink;
     private ApiDialect dialect = ApiDialect.REST;
 
-    private long bytesAfterTurn;
-    private boolean hasLargeReply;
     private boolean inTurn;
     private boolean touched;
     private boolean disconnected;
@@ -147,6 +144,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         return disconnected || closing.isClientClosed();
     }
 
+    ClosingHandshake closing() {
+        return closing;
+    }
+
     ApiDialect dialect() {
         return dialect;
     }
@@ -209,17 +210,20 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     @Override
     public void closed(int code, String reason) {
-        closing.clientClosed();
-        if (!closing.isStarted()) {
-            closing.start(code, "");
-            cancelAll();
+        closing.clientClosed(code);
+        answerCloseFrame();
+    }
+
+    private void answerCloseFrame() {
+        if (closing.isClientClosed() && !commands.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
+            close(closing.code(), "");
         }
     }
 
     @Override
     public void message(boolean binary, byte[] content) {
         loop.metrics().received(1, 0);
-        if (closing.isStarted()) {
+        if (closing.isStarted() || closing.isClientClosed()) {
             return;
         }
         if (echo) {
@@ -303,6 +307,10 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     }
 
     private void endTurn() {
+        answerCloseFrame();
+        if (closing.isLingering() && (!mustLinger() || closing.isOverdue(System.nanoTime()))) {
+            release();
+        }
         if (disconnected) {
             return;
         }
@@ -312,7 +320,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         checkBuffers();
         events.retry();
         commands.resumeLinks();
-        boolean read = !isBlocked() && input.isEmpty();
+        boolean read = !isBlocked() && input.isEmpty() && !closing.isLingering();
         context.channel().config().setAutoRead(read);
         if (read) {
             activity.readingResumed();
@@ -323,7 +331,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** Counts a large reply at once, because other commands run before the end of the turn. */
     void accountLargeReply() {
-        hasLargeReply = true;
+        activity.largeReplyWritten();
         account();
     }
 
@@ -333,22 +341,12 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         activity.heldBytes(now);
     }
 
-    /** Replies were admitted before their commands, so only events and input can exceed a limit. */
     private void checkBuffers() {
         account();
-        long before = bytesAfterTurn;
-        long now = activity.heldBytes();
-        bytesAfterTurn = now;
-        hasLargeReply &= output.bytes() > WebSocketActivityTracker.SPARED_BYTES;
         boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > WebSocketActivityTracker.SPARED_BYTES;
-        if (!isUnadmitted || hasLargeReply || now <= before || closing.isStarted()) {
-            return;
-        }
-        WebSocketSettings settings = loop.settings();
-        if (now > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
-            slow("websocket.output_bytes_max is exceeded");
-        } else if (now > WebSocketActivityTracker.SPARED_BYTES && loop.budget().isExceeded()) {
-            slow("websocket.buffers_bytes_max is exceeded");
+        String limit = activity.exceededLimit(isUnadmitted, output.bytes(), loop.budget());
+        if (limit != null && !closing.isStarted()) {
+            slow(limit + " is exceeded");
         }
     }
 
@@ -361,11 +359,16 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** Checks all timeouts. Called periodically. */
     void sweep(long now) {
+        if (closing.isLingering()) {
+            touch();
+        }
         if (closing.isStarted()) {
             closing.checkTimeout(now);
             return;
         }
-        if (!isStillAllowed(now)) {
+        String refusal = activity.lostAuthorization(upgrade.client(), now, this::hasAuthorizedWork);
+        if (refusal != null) {
+            close(CloseCode.UNAUTHENTICATED, refusal);
             return;
         }
         long unsent = output.unsentBytes();
@@ -384,19 +387,8 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         }
     }
 
-    /**
-     * Closes the connection of a client that is not authenticated in time, or whose subscriptions and waiting commands were
-     * allowed by other permissions.
-     */
-    private boolean isStillAllowed(long now) {
-        ConnectionAuthState client = upgrade.client();
-        boolean changed = client.hasChanged();
-        if (!client.identity().isValid() && (changed || activity.isLoginOverdue(now))) {
-            close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
-        } else if (changed && (subscriptions() > 0 || commands.hasDeferred())) {
-            close(CloseCode.UNAUTHENTICATED, "the permissions of the client have changed");
-        }
-        return !closing.isStarted();
+    private boolean hasAuthorizedWork() {
+        return subscriptions() > 0 || commands.hasDeferred();
     }
 
     // Closing.
@@ -470,6 +462,18 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     @Override
     public void channelInactive(ChannelHandlerContext own) {
+        if (mustLinger()) {
+            closing.linger();
+        } else {
+            release();
+        }
+    }
+
+    private boolean mustLinger() {
+        return !isClosing() && commands.canForwardRest(!input.isEmpty() && !isClosed());
+    }
+
+    private void release() {
         if (disconnected) {
             return;
         }

@@ -420,6 +420,10 @@ final class WebSocketOutput {
     }
 
     private void write(ByteBuf frames) {
+        if (!context.channel().isActive()) {
+            frames.release();
+            return;
+        }
         written += frames.readableBytes();
         unflushed = true;
         var _ = context.write(frames, context.voidPromise());
