@@ -55,6 +55,11 @@ public final class AccessControl {
             return false;
         }
 
+        /** False for what a member sends on its own for a client, such as a repeat. */
+        default boolean countsInRateLimit() {
+            return true;
+        }
+
         /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
         default boolean isClusterAware() {
             return false;

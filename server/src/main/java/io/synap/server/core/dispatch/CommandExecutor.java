@@ -129,7 +129,7 @@ public final class CommandExecutor {
         if (reply.isMemoryShort() && command.returnsData()) {
             throw new ReplyBackpressureException();
         }
-        if (reply.hookResponses == null && reply.prerequisites == 0 && !reply.isRepeat()) {
+        if (reply.hookResponses == null && reply.prerequisites == 0) {
             control.check(command, reply);
         } else {
             control.checkAgain(command, reply);

@@ -55,6 +55,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     private @Nullable CompletableFuture<Long> fence;
     private boolean runsOnMember;
+    private boolean opensLink;
 
     /** The hook responses for the command; null if no hook was called. */
     @Nullable
@@ -116,6 +117,16 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     public final void runsOnMember(boolean runs) {
         runsOnMember = runs;
+    }
+
+    /** Marks the handshake or the login of a forwarding link, which the client has not sent. */
+    public final void opensLink(boolean opens) {
+        opensLink = opens;
+    }
+
+    @Override
+    public final boolean countsInRateLimit() {
+        return !opensLink && !isRepeat();
     }
 
     /** The fence of this request, which begins with the first call. */

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The hook state of a connection or of a single request. Confined to its event loop. */
 public final class HookSession {
+    /** A forwarding header that says nothing about the client. */
+    public static final String EMPTY_HEADER =
+            Base64.getEncoder().encodeToString("{\"client\":{}}".getBytes(StandardCharsets.UTF_8));
+
     private static final int INFO_BYTES_MAX = 1024;
 
     private enum State {

@@ -252,6 +252,7 @@ final class HttpRequestDispatcher {
         exchange.counted(entry.command(), entry.commandCounter());
         exchange.opensSocket = socket != null;
         if (socket != null) {
+            exchange.opensLink(ShardGroupConnector.isLink(exchange));
             return true;
         }
         HttpRoute route = entry.route();

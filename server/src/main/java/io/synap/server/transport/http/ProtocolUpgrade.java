@@ -31,7 +31,7 @@ public final class ProtocolUpgrade {
     private final ConnectionAuthState client;
 
     /** Null on a server that is no member of a cluster. */
-    private final ShardGroupConnector.@Nullable ForwardedClient forwardedClient;
+    private ShardGroupConnector.@Nullable ForwardedClient forwardedClient;
 
     private @Nullable HookSession hookSession;
 
@@ -77,8 +77,20 @@ public final class ProtocolUpgrade {
                 : HookSession.fromForwardingHeader(hookClient, passed, client);
     }
 
+    /** Continues a hook session that was too large for the handshake of this link. */
+    public void hookSession(HookClient hookClient, String passed) {
+        hookSession = HookSession.fromForwardingHeader(hookClient, passed, client);
+    }
+
     ShardGroupConnector.@Nullable ForwardedClient forwardedClient() {
         return forwardedClient;
+    }
+
+    /** The client has logged in again, so the credentials of its handshake may expire. Null for a login by password. */
+    public void renewToken(@Nullable String token) {
+        if (token != null && forwardedClient != null && forwardedClient.authorization() != null) {
+            forwardedClient = new ShardGroupConnector.ForwardedClient(forwardedClient.scheme(), "Bearer " + token);
+        }
     }
 
     /** Whether the subscription of its path may go on without a leader. */

@@ -22,6 +22,11 @@ public final class ShardGroupConnector {
     /** Replies and events have their limits in the group that sends them. */
     private static final int FRAME_BYTES_MAX = 1 << 30;
 
+    /** Begins the text message with a hook session that is longer than {@link #HOOK_HEADER_CHARS_MAX}. It is a link's first. */
+    public static final char HOOK_SESSION_MARK = '#';
+
+    private static final int HOOK_HEADER_CHARS_MAX = 4096;
+
     /**
      * The client context for another shard group.
      *
@@ -101,7 +106,10 @@ public final class ShardGroupConnector {
         target.headers().forEach(options::putHeader);
         options.putHeader(HeaderNames.LINK_MODE, mode.name());
         HookSession hookSession = from.hookSession();
-        options.putHeader(HeaderNames.LINK, hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader());
+        CharSequence hooks = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
+        boolean hooksFollow =
+                hooks.length() > HOOK_HEADER_CHARS_MAX && mode == Mode.MEMBER && target.equals(Target.COMMANDS);
+        options.putHeader(HeaderNames.LINK, hooksFollow ? HookSession.EMPTY_HEADER : hooks);
         options.putHeader(HeaderNames.MEMBER, leader.token());
         options.putHeader(HeaderNames.FORWARDED_FOR, from.client().host());
         ForwardedClient forwardedClient = from.forwardedClient();
@@ -111,7 +119,12 @@ public final class ShardGroupConnector {
                 options.putHeader(HeaderNames.AUTHORIZATION, forwardedClient.authorization());
             }
         }
-        return client().connect(options);
+        return client().connect(options).map(socket -> {
+            if (hooksFollow) {
+                var _ = socket.writeTextMessage(HOOK_SESSION_MARK + hooks.toString());
+            }
+            return socket;
+        });
     }
 
     private WebSocketClient client() {

@@ -1,8 +1,11 @@
 package io.synap.server.transport.websocket;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.transport.http.ShardGroupConnector;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -59,7 +62,12 @@ final class ForwardingLinkServer {
     }
 
     void announced(byte[] text) {
-        headers.add(ForwardedRequestHeader.parse(text));
+        HookClient hooks = connection.loop().commands().hookClient();
+        if (text[0] != ShardGroupConnector.HOOK_SESSION_MARK) {
+            headers.add(ForwardedRequestHeader.parse(text));
+        } else if (hooks != null) {
+            connection.upgrade().hookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
+        }
     }
 
     /** Whether the next request must wait, because it belongs to the identity that is being checked. */
@@ -86,7 +94,7 @@ final class ForwardingLinkServer {
             resign();
         }
         if (forwardingHeader.isLogin()) {
-            loggedIn(true);
+            loggedIn(null);
         } else {
             send(ReplyHeader.RETURNED.text(forwardingHeader.number(), Integer.toString(shard)));
         }
@@ -96,15 +104,18 @@ final class ForwardingLinkServer {
     void unreadable() {
         ForwardedRequestHeader forwardingHeader = headers.remove();
         if (forwardingHeader.isLogin()) {
-            loggedIn(false);
+            loggedIn(ErrorCode.OVERLOADED);
         } else {
             send(ReplyHeader.OVERLOADED, forwardingHeader.number());
         }
     }
 
-    void loggedIn(boolean succeeded) {
+    void loggedIn(@Nullable ErrorCode refusal) {
         loggingIn = false;
-        if (!succeeded) {
+        if (refusal == ErrorCode.OVERLOADED) {
+            // All links log in at once after a failover. The other end gets its requests back, and opens another link.
+            resign();
+        } else if (refusal != null) {
             connection.close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
         }
     }

@@ -195,7 +195,7 @@ final class ShardGroupForwarder {
         boolean isRemote =
                 connection.commands().link() == null && (connection.loop().isFollower() || request.call.isForPath());
         if (isRemote) {
-            ForwardingLinkClient link = link(OWN);
+            ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN) : link(OWN);
             if (link != null && link.isOpen() && !before.elsewhere) {
                 send(request, link, now);
             }

@@ -94,6 +94,7 @@ final class WebSocketCommandCall extends WebSocketCall {
             waitedMillis = forwardingHeader.waitedMillis();
             repeats = forwardingHeader.repeat() ? 1 : 0;
             progress = forwardingHeader.progress();
+            opensLink(forwardingHeader.isLogin());
             subscriptionName(forwardingHeader.subscription().isEmpty() ? null : forwardingHeader.subscription());
         }
     }
@@ -371,6 +372,7 @@ final class WebSocketCommandCall extends WebSocketCall {
                 && !hasFailed()
                 && connection.loop().isMember()) {
             connection.commands().loggedIn(encoded());
+            connection.upgrade().renewToken(payload.textOrNull("token"));
         }
         ForwardingLinkServer link = connection.commands().link();
         if (published) {
@@ -383,7 +385,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         }
         if (link != null && forwardingHeader != null && forwardingHeader.isLogin()) {
             connection.commands().executed(this, null);
-            link.loggedIn(!hasFailed());
+            link.loggedIn(wrong == null ? null : wrong.code());
             return;
         }
         announceAnswer(!hasFailed());
