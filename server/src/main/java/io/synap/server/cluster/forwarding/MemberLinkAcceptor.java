@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The leader's ends of the member links on one event loop. They are up while this node accepts writes. Confined to that loop. */
 public final class MemberLinkAcceptor {
@@ -45,8 +46,12 @@ public final class MemberLinkAcceptor {
         });
     }
 
-    private static void update(MemberLinkSocket link, boolean leads) {
+    private void update(MemberLinkSocket link, boolean leads) {
         if (leads && !link.isUp()) {
+            AtomicInteger dependents =
+                    Objects.requireNonNull(node.leadership()).links().dependents();
+            dependents.incrementAndGet();
+            link.ended().onSuccess(_ -> dependents.decrementAndGet());
             link.heartbeat();
             link.start();
         } else if (!leads && link.isUp()) {

@@ -26,6 +26,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     private static final long CUT_OFF_NANOS =
             TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX - LeaderTracker.AGE_MILLIS_MAX);
 
+    private static final long UNLINKED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+
     private final DataNode node;
     private final LeaderTracker leadership;
     private final Context context;
@@ -38,6 +40,8 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     private @Nullable MemberLinkSocket link;
     private long attempts;
     private long contactNanos = System.nanoTime();
+    private long linkedNanos = contactNanos;
+    private boolean probing;
     private volatile boolean cutOff;
 
     /** @param dialer opens an authenticated connection, within a timeout */
@@ -77,11 +81,31 @@ public final class MemberLinkConnector implements MemberLinks.Client {
         return cutOff;
     }
 
-    private void update() {
-        if (!node.isBehindLeader() || leadership.hasLeaderContact()) {
-            contactNanos = System.nanoTime();
+    private void checkContact(long now) {
+        boolean linked = leadership.links().toLeader() != null;
+        if (linked || !node.isBehindLeader() || !isEnabled()) {
+            linkedNanos = now;
         }
-        cutOff = System.nanoTime() - contactNanos > CUT_OFF_NANOS;
+        if (!node.isBehindLeader() || leadership.hasLeaderContact()) {
+            contactNanos = now;
+        } else if (linked && !probing) {
+            // A leader appends nothing while a long script runs, but it answers fences.
+            probing = true;
+            var _ = fence.pass().whenComplete((_, failure) -> {
+                probing = false;
+                contactNanos = failure == null && now - contactNanos > 0 ? now : contactNanos;
+            });
+        }
+        boolean unlinked = now - linkedNanos > UNLINKED_NANOS_MAX;
+        if (unlinked && !cutOff && leadership.hasLeaderContact()) {
+            LOG.warn("the HTTP port of the leader accepts no member link, so this server serves no subscribers or"
+                    + " logins");
+        }
+        cutOff = unlinked || now - contactNanos > CUT_OFF_NANOS;
+    }
+
+    private void update() {
+        checkContact(System.nanoTime());
         Server leader = leadership.leader();
         Server wanted = leader == null || leader.name().equals(leadership.self()) || !isEnabled() ? null : leader;
         if (!Objects.equals(wanted, target)) {

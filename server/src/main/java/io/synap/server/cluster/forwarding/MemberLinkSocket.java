@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * A {@link MemberLink} on a socket. Confined to its event loop, except for the methods of that interface.
  *
  * <p>A frame is an i32 length, a byte for the kind, and the message. Control frames are empty heartbeats. The member sends the first
- * one; the leader's first one says that it accepts writes. A control frame with a byte says that it has stopped to.
+ * one; the leader's first one says that it accepts writes. A control frame with a byte says that it has stopped to; the member
+ * confirms that by closing the socket.
  */
 public final class MemberLinkSocket implements MemberLink {
     /** The value of the header Upgrade in the request that opens a link. */
@@ -46,6 +47,7 @@ public final class MemberLinkSocket implements MemberLink {
     private final long timer;
     private boolean inFrame;
     private boolean up;
+    private boolean down;
     private boolean resigned;
     private int silentSeconds;
 
@@ -93,7 +95,11 @@ public final class MemberLinkSocket implements MemberLink {
     /** Ends the link, because this node does not lead any more. */
     void resign() {
         var _ = send(Kind.CONTROL, new byte[1]);
-        end();
+        synchronized (this) {
+            closed = true;
+        }
+        down = true;
+        side.down(this);
     }
 
     boolean hasPeerResigned() {
@@ -116,7 +122,7 @@ public final class MemberLinkSocket implements MemberLink {
     }
 
     private void parsed(Buffer part) {
-        if (ended().isComplete()) {
+        if (down) {
             return;
         }
         try {
@@ -132,8 +138,10 @@ public final class MemberLinkSocket implements MemberLink {
     }
 
     private void dispatch(Kind kind, Buffer frame) {
-        if (kind == Kind.CONTROL) {
-            resigned |= frame.length() > 1;
+        if (kind == Kind.CONTROL && frame.length() > 1) {
+            resigned = true;
+            end();
+        } else if (kind == Kind.CONTROL) {
             greeted.tryComplete();
         } else {
             side.received(this, kind, ByteBuffer.wrap(frame.getBytes(1, frame.length())));
@@ -202,6 +210,7 @@ public final class MemberLinkSocket implements MemberLink {
         synchronized (this) {
             closed = true;
         }
+        down = true;
         if (ended.tryComplete()) {
             flush();
             context.owner().cancelTimer(timer);

@@ -37,7 +37,7 @@ final class ReadFenceResponder implements MemberLink.Handler {
         access.observeAll();
         commits.await(access.takeAwaited(), () -> {
             if (node.isBehindLeader()) {
-                link.close();
+                // The link is about to end, and the member asks the next leader.
                 return;
             }
             ByteBuffer response =

@@ -169,6 +169,7 @@ final class DivergenceDetector implements AutoCloseable {
                     check.sequence());
         }
         mismatch = here;
+        leadership.links().diverged(true);
     }
 
     private void remember(Check check) {
@@ -182,6 +183,7 @@ final class DivergenceDetector implements AutoCloseable {
         // The former leader was wrong, if this member has the data of the next one in all shards.
         if (found != null && found.term() != check.term() && consecutiveMatches >= HashSlots.SHARDS) {
             mismatch = null;
+            leadership.links().diverged(false);
         }
     }
 

@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +58,7 @@ final class LeadershipTransfer {
     private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long COMMIT_MILLIS_MAX = 1_000;
+    private static final long NOTICE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final DataNode node;
     private final ReplicatedLog log;
@@ -73,6 +76,7 @@ final class LeadershipTransfer {
         List<String> successors = successors(status, request);
         stopWrites(request);
         long begin = System.nanoTime();
+        awaitDependents(begin + NOTICE_NANOS_MAX);
         boolean committed = log.prepareTransfer(COMMIT_MILLIS_MAX);
         if (committed) {
             if (!LeaderForwardingPolicy.servesOwnClients(node)) {
@@ -94,6 +98,15 @@ final class LeadershipTransfer {
         node.become(ReplicationRole.REPLICA);
         node.become(ReplicationRole.PRIMARY);
         throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
+    }
+
+    /** A member that first hears of the successor would take this one for failed, and abort its requests in flight. */
+    private void awaitDependents(long deadlineNanos) {
+        AtomicInteger dependents =
+                Objects.requireNonNull(node.leadership()).links().dependents();
+        while (dependents.get() > 0 && System.nanoTime() - deadlineNanos < 0) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
     }
 
     private void stopWrites(Request request) throws IOException {

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -75,9 +76,11 @@ public final class MemberLinks {
 
     private final Side asLeader = new Side();
     private final Side asMember = new Side();
+    private final AtomicInteger dependents = new AtomicInteger();
     private final Map<Event, LongAdder> counts = new ConcurrentHashMap<>();
     private volatile @Nullable Client client;
     private volatile boolean servesReads;
+    private volatile boolean diverged;
 
     /** The links from members and spares to this node. */
     public Side asLeader() {
@@ -116,15 +119,24 @@ public final class MemberLinks {
         return Objects.requireNonNull(client).fence();
     }
 
-    /** Whether this node has had no leader for {@link LeaderTracker#WAIT_MILLIS_MAX}, so that its data and permissions are stale. */
+    /** Whether this node has had no leader or no link for {@link LeaderTracker#WAIT_MILLIS_MAX}, or its data has diverged. */
     public boolean isCutOff() {
         Client started = client;
-        return started != null && started.isEnabled() && started.isCutOff();
+        return started != null && started.isEnabled() && (diverged || started.isCutOff());
     }
 
-    /** Whether {@code cluster.reads} is {@code member}. */
+    public void diverged(boolean differs) {
+        diverged = differs;
+    }
+
+    /** Counts the nodes that take this one for their leader: from the start of their link until they have closed it. */
+    public AtomicInteger dependents() {
+        return dependents;
+    }
+
+    /** Whether {@code cluster.reads} is {@code member}, and the data of this node is the leader's. */
     public boolean servesReads() {
-        return servesReads;
+        return servesReads && !diverged;
     }
 
     public void servesReads(boolean serves) {
