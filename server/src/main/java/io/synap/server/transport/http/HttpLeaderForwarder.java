@@ -90,6 +90,13 @@ final class HttpLeaderForwarder {
         return present;
     }
 
+    /** Without a handler, Vert.x logs each reset as an error, also that of a request that has opened too late. */
+    private Future<HttpClientRequest> request(RequestOptions options) {
+        return client().request(options)
+                .map(request -> request.exceptionHandler(
+                        broken -> LOG.debug("a request to the leader has ended early", broken)));
+    }
+
     /** @param here executes the request on this node, if it leads by now */
     void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
         pause(exchange);
@@ -124,7 +131,7 @@ final class HttpLeaderForwarder {
                     tunnel(exchange, leader, options(exchange, leader), again);
                 } else {
                     LeaderRouter.open(
-                            client().request(options(exchange, leader)),
+                            request(options(exchange, leader)),
                             request -> send(
                                     exchange,
                                     request,
@@ -196,7 +203,7 @@ final class HttpLeaderForwarder {
         long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
         options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
         LeaderRouter.open(
-                client().request(options),
+                request(options),
                 request -> send(exchange, request, leader, () -> sendBody(exchange, request), null),
                 HttpClientRequest::reset,
                 again);
@@ -350,8 +357,7 @@ final class HttpLeaderForwarder {
             @Nullable Runnable repeat) {
         HttpServerRequest from = exchange.request();
         HttpServerResponse to = from.response();
-        // Without a handler, Vert.x logs each reset as an error.
-        request.exceptionHandler(broken -> LOG.debug("a request to the leader has ended early", broken));
+
         if (to.closed()) {
             var _ = request.reset();
             replies.abandon(exchange);

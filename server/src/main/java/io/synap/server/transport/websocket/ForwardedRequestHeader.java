@@ -46,11 +46,13 @@ record ForwardedRequestHeader(
         INTERRUPTED,
         /** With the next binary message, that subscription reaches this {@link SubscriptionProgress}. */
         PROGRESS,
+        /** The fields of that subscription in {@code subscription.list}, as a JSON object. */
+        FIELDS,
         /** The node does not lead any more. It returns all requests that it has not executed. */
         HANDOVER;
 
         byte[] text(long number, String argument) {
-            return (name().substring(0, 1) + number + " " + argument).getBytes(StandardCharsets.US_ASCII);
+            return (name().substring(0, 1) + number + " " + argument).getBytes(StandardCharsets.UTF_8);
         }
 
         static ReplyHeader of(String text) {
@@ -63,6 +65,7 @@ record ForwardedRequestHeader(
                 case 'L' -> LOST;
                 case 'I' -> INTERRUPTED;
                 case 'P' -> PROGRESS;
+                case 'F' -> FIELDS;
                 case 'H' -> HANDOVER;
                 default -> throw new IllegalArgumentException("an unknown mark: " + text);
             };

@@ -193,6 +193,7 @@ final class ForwardingLinkClient {
             case LOST -> owner.fail(number, ErrorCode.LEADER_LOST);
             case INTERRUPTED -> owner.subscriptions().interrupt(number);
             case PROGRESS -> progress = text;
+            case FIELDS -> owner.subscriptions().fields(number, ReplyHeader.argument(text));
             case HANDOVER -> draining = true;
         }
     }

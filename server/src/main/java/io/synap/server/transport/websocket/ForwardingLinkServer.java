@@ -1,8 +1,10 @@
 package io.synap.server.transport.websocket;
 
 import io.synap.protocol.error.ErrorCode;
+import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.hook.HookClient;
 import io.synap.server.core.topology.ShardGroupTopology;
+import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.transport.http.ShardGroupConnector;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
 import java.nio.charset.StandardCharsets;
@@ -128,10 +130,21 @@ final class ForwardingLinkServer {
     void answers(ForwardedRequestHeader forwardingHeader, @Nullable String opened) {
         if (opened != null) {
             subscriptions.put(opened, forwardingHeader.number());
+            describe(opened, forwardingHeader.number());
         } else if (!forwardingHeader.subscription().isEmpty()) {
             send(ReplyHeader.ENDED, forwardingHeader.number());
         }
         send(ReplyHeader.ANSWER, forwardingHeader.number());
+    }
+
+    private void describe(String name, long number) {
+        SubscriptionHandle subscription = connection.session().peek(name);
+        if (subscription != null && isFromOwnGroup()) {
+            JsonResultEncoder out = new JsonResultEncoder(256);
+            subscription.describe(out.beginObject());
+            out.endObject();
+            send(ReplyHeader.FIELDS.text(number, new String(out.toArray(), StandardCharsets.UTF_8)));
+        }
     }
 
     /** Announces where a subscription is after the next binary message. */

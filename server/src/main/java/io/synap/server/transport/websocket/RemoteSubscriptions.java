@@ -1,9 +1,12 @@
 package io.synap.server.transport.websocket;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.ShardNotServedException;
+import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.ResultEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -21,6 +24,9 @@ final class RemoteSubscriptions {
         private @Nullable WebSocketCommandCall opening;
 
         private @Nullable SubscriptionProgress progress;
+
+        /** How the own leader has described it; null until then. */
+        private @Nullable String fields;
 
         /** Null until it is open. */
         @Nullable
@@ -41,9 +47,22 @@ final class RemoteSubscriptions {
 
         @Override
         public void describe(ResultEncoder out) {
-            ShardGroupTopology groups = connection.loop().commands().access().groups();
-            out.name("served_by_group")
-                    .number(shard == ShardGroupTopology.LEADER ? groups.self() : groups.owner(shard));
+            if (fields == null) {
+                ShardGroupTopology groups =
+                        connection.loop().commands().access().groups();
+                out.name("served_by_group")
+                        .number(shard == ShardGroupTopology.LEADER ? groups.self() : groups.owner(shard));
+            } else {
+                ObjectNode described = (ObjectNode) BoundedJsonParser.read(fields.getBytes(StandardCharsets.UTF_8));
+                described.remove("credit");
+                if (progress != null && described.has("cursor")) {
+                    described.put("cursor", progress.cursor());
+                }
+                described
+                        .properties()
+                        .forEach(each -> out.name(each.getKey())
+                                .verbatim(each.getValue().toString().getBytes(StandardCharsets.UTF_8)));
+            }
             if (progress != null && progress.credit() >= 0) {
                 out.name("credit").number(progress.credit());
             }
@@ -103,6 +122,13 @@ final class RemoteSubscriptions {
         if (opened != null) {
             opened.link = request.link;
             opened.opening = opened.progress == null ? null : request.call;
+        }
+    }
+
+    void fields(long number, String json) {
+        Placeholder subscription = all.get(number);
+        if (subscription != null) {
+            subscription.fields = json;
         }
     }
 
