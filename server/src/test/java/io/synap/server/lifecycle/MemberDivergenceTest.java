@@ -61,6 +61,7 @@ final class MemberDivergenceTest {
                             this::start,
                             folder.resolve(name),
                             "cluster.enabled=true",
+                            "cluster.reads=member",
                             "cluster.node=" + name,
                             "cluster.nodes=" + nodes));
         }
@@ -188,5 +189,10 @@ final class MemberDivergenceTest {
                                 .hasLeaderContact()))
                 .as("answers reads by itself")
                 .containsOnly(false);
+        assertThat(names.stream()
+                        .skip(1)
+                        .map(each -> Objects.requireNonNull(storage(each).node().leadership())
+                                .links()))
+                .allMatch(links -> links.isCutOff() && !links.servesReads());
     }
 }

@@ -16,6 +16,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -67,8 +68,12 @@ class ClusterHttp2Test {
     }
 
     private HttpRequest.Builder request(String key) {
+        return requestTo("kv/" + key);
+    }
+
+    private HttpRequest.Builder requestTo(String path) {
         int port = members.get((leader + 1) % ClusterProcesses.COUNT).httpPort();
-        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + "/api/v1/kv/" + key))
+        return HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + port + "/api/v1/" + path))
                 .timeout(Duration.ofSeconds(90));
     }
 
@@ -77,10 +82,13 @@ class ClusterHttp2Test {
     }
 
     @Test
-    void aReadIsRepeatedOnTheNextLeader() throws Exception {
+    void aReadIsRepeatedOnTheNextLeaderAndAWriteIsAnswered() throws Exception {
         members.get(leader).pause();
         try {
+            CompletableFuture<HttpResponse<String>> write =
+                    http.sendAsync(request("b").DELETE().build(), BodyHandlers.ofString());
             assertThat(send(request("a")).body()).contains("old");
+            assertThat(write.join().statusCode()).isIn(200, 204, 404, 504);
         } finally {
             members.get(leader).resume();
         }
@@ -113,7 +121,7 @@ class ClusterHttp2Test {
 
     @Test
     void anAnswerThatBreaksOffIsAnError() throws Exception {
-        try (InputStream events = http.send(request("live?keys=a").build(), BodyHandlers.ofInputStream())
+        try (InputStream events = http.send(requestTo("logs/stream").build(), BodyHandlers.ofInputStream())
                 .body()) {
             members.get(leader).kill();
             assertThatIOException().isThrownBy(events::readAllBytes);

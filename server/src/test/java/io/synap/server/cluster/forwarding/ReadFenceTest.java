@@ -90,7 +90,9 @@ final class ReadFenceTest {
         log.commit();
 
         assertThat(link.sent).isEmpty();
-        assertThat(link.closed).isTrue();
+        assertThat(link.closed)
+                .as("the link still has to announce the handover")
+                .isFalse();
     }
 
     @Test

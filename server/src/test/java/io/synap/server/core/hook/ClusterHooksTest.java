@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.cluster.sharding.TwoGroupCluster;
+import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.lifecycle.TestServer;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,7 +26,7 @@ class ClusterHooksTest {
     private static final String ADMIN = "Bearer " + FakeHookBackend.ADMIN_KEY;
 
     @Test
-    void forwardingMemberCallsNoHook(@TempDir Path folder) throws Exception {
+    void followerAndLeaderCallEachHookOnce(@TempDir Path folder) throws Exception {
         try (FakeHookBackend backend = new FakeHookBackend()) {
             List<LogServerFixture> members = LogServerFixture.cluster(folder, 3, backend.settings(folder));
             try {
@@ -36,6 +38,11 @@ class ClusterHooksTest {
                 var _ = follower.send("PUT", "/stream/chat.a", "{}", "Authorization", ADMIN)
                         .ok();
 
+                String grant = "{'resource':'stream:chat.*','actions':['read','write']}";
+                // Too large for a header.
+                backend.on(
+                        "connect", "ann", 200, "{'user':'ann','permissions':" + Collections.nCopies(250, grant) + "}");
+                Eventually.until(() -> LeaderForwardingPolicy.servesOwnClients(TestServer.node(follower.server())));
                 chat(backend, follower.port());
             } finally {
                 members.forEach(LogServerFixture::close);
