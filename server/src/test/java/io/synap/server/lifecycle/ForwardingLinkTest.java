@@ -274,7 +274,7 @@ class ForwardingLinkTest {
     @Tag("nightly")
     void channelSubscriberLearnsThatItsMemberHasNoLink() throws Exception {
         FaultProxy proxy = cluster.proxyOf(follower);
-        JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "pubsub.subscribe", "{'topics':['news']}");
+        JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "pubsub.subscribe", "{'channels':['news']}");
 
         proxy.refuse();
         proxy.reset();
