@@ -7,7 +7,6 @@ import io.synap.replication.raft.v1.MembershipProtos.TransferRequest;
 import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -313,34 +312,46 @@ public final class RaftGroupClient {
     }
 
     ClusterStatus status(List<ClusterMember> some) throws IOException {
-        List<CompletableFuture<@Nullable GroupInfoReply>> asked =
-                some.stream().map(this::fetchGroupInfo).toList();
-        List<GroupInfoReply> responses = new ArrayList<>();
-        for (CompletableFuture<@Nullable GroupInfoReply> each : asked) {
-            GroupInfoReply response = each.join();
-            if (response != null) {
-                responses.add(response);
-            }
-        }
+        List<GroupInfoReply> responses =
+                collect(some.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
         if (responses.isEmpty()) {
             throw new IOException("no member answers that belongs to the cluster; it is founded when all members run");
         }
         return ClusterStatus.of(responses);
     }
 
-    private CompletableFuture<@Nullable GroupInfoReply> fetchGroupInfo(ClusterMember member) {
-        CompletableFuture<@Nullable GroupInfoReply> response = new CompletableFuture<>();
+    /**
+     * The responses that arrive within this time; a failed call has none. Without any, this server may be the slow one, as in its first
+     * TLS handshakes, so the calls get their whole timeout.
+     */
+    static <T> List<T> collect(List<CompletableFuture<Optional<T>>> calls, long millis) {
+        List<T> responses = List.of();
+        for (long wait : new long[] {millis, REPLY_TIME_MAX.toLong(TimeUnit.MILLISECONDS)}) {
+            if (responses.isEmpty()) {
+                CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                        .completeOnTimeout(null, wait, TimeUnit.MILLISECONDS)
+                        .join();
+                responses = calls.stream()
+                        .flatMap(each -> each.getNow(Optional.empty()).stream())
+                        .toList();
+            }
+        }
+        return responses;
+    }
+
+    private CompletableFuture<Optional<GroupInfoReply>> fetchGroupInfo(ClusterMember member) {
+        CompletableFuture<Optional<GroupInfoReply>> response = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-cluster-status").start(() -> {
             try {
-                response.complete(call(
+                response.complete(Optional.of(call(
                         member.name(),
-                        client -> client.getGroupManagementApi(member.id()).info(raft.getGroupId())));
+                        client -> client.getGroupManagementApi(member.id()).info(raft.getGroupId()))));
             } catch (IOException | RuntimeException unreachable) {
                 LOG.debug("{} does not answer", member.name(), unreachable);
-                response.complete(null);
+                response.complete(Optional.empty());
             }
         });
-        return response.completeOnTimeout(null, STATUS_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        return response;
     }
 
     /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
