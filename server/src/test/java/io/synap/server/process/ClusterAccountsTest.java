@@ -51,6 +51,7 @@ class ClusterAccountsTest {
                         "tls.primary_ca=" + authority.authority());
                 HttpClient http = HttpClient.newBuilder().sslContext(trusting).build()) {
             int leader = awaitLeader(http, members.get(0));
+            awaitReady(http, members);
             assertThat(ask(http, members.get(0), "PUT", "/api/v1/kv/a?raw=true", "", "1")
                             .statusCode())
                     .isEqualTo(201);
@@ -106,7 +107,21 @@ class ClusterAccountsTest {
         }
     }
 
-    /** The members listen before they have elected a leader, and a status fails if TLS handshakes take over a second. */
+    /** A member that has missed the first election restarts its listeners during its full sync. */
+    private static void awaitReady(HttpClient http, ClusterProcesses members) {
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            ServerProcess member = members.get(i);
+            Eventually.holds(() -> {
+                try {
+                    return ask(http, member, "GET", "/health/ready", "", "").statusCode() == 200;
+                } catch (IOException restarting) {
+                    return false;
+                }
+            });
+        }
+    }
+
+    /** The members listen before they have elected a leader. */
     private static int awaitLeader(HttpClient http, ServerProcess member) {
         Eventually.holds(() ->
                 ask(http, member, "PUT", "/api/v1/kv/elected?raw=true", "", "1").statusCode() < 300);

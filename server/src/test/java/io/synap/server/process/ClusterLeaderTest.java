@@ -191,14 +191,16 @@ class ClusterLeaderTest {
         try {
             members.awaitVoters();
             for (int leader = members.awaitLeader(); leader != full; leader = members.awaitLeader()) {
-                var _ = members.http(full, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}");
+                var _ = members.http(
+                        full, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\",\"to\":\"n" + full + "\"}");
             }
             Path filler = Path.of("/proc/" + server.pid() + "/root" + members.data(full), "filler");
             assertThatThrownBy(() -> Files.write(filler, new byte[96 << 20])).isInstanceOf(IOException.class);
             String value = "x".repeat(20_000);
             Eventually.until(() -> !"OK".equals(members.call(full, "SET", "a", value)));
 
-            assertThat(members.write("a", "2")).isNotEqualTo(full);
+            // A write that meets the transfer succeeds through the former leader.
+            Eventually.until(() -> members.write("a", "2") != full);
             assertThat(server.log()).contains("is full, so it transfers the leadership");
         } finally {
             server.kill();

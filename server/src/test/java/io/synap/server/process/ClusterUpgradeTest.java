@@ -54,7 +54,7 @@ class ClusterUpgradeTest {
         members.write("a", "1");
         upgrade(0);
         upgrade(1);
-        Eventually.until(() -> shows(0, "\"understands\":5") && shows(0, "\"understands\":1"));
+        Eventually.until(() -> shows(0, "\"understands\":6") && shows(0, "\"understands\":1"));
         assertThat(members.status(0)).contains("\"feature_level\":1");
         assertThat(members.call(0, "HSET", "h", "f", "v")).asString().contains("TRYAGAIN");
         upgrade(2);
