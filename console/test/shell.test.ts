@@ -56,7 +56,7 @@ describe('a server with accounts', () => {
     await page.locator('[name=password][aria-invalid=true]').waitFor();
     await checkView(page);
     await signIn(page, PASSWORD);
-    await shows(page.getByRole('main'), 'need the permission admin=read');
+    await shows(page.getByRole('main'), 'needs the permission admin=read');
 
     await page.goto(`${server.url}/#/pubsub?tab=monitor`);
     const typed = page.getByRole('main').getByRole('textbox').first();
