@@ -56,13 +56,6 @@ describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
     expect((await failure(queues.publish(name(), 1))).code).toBe('QUEUE_NOT_FOUND');
   });
 
-  test.runIf(transport === 'websocket')('a write that the member could not repeat is not repeated', async () => {
-    const [synap, proxy] = await proxied({ transport });
-    proxy.renameError('QUEUE_NOT_FOUND', 'LEADER_LOST');
-    expect(await failure(synap.queues.publish(name(), 1))).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
-    expect(proxy.accepted).toBe(1);
-  });
-
   test('a replica is left for the next address', async () => {
     const replica = await startProxy(inject('url'));
     replica.renameError('QUEUE_NOT_FOUND', 'READ_ONLY');
@@ -245,4 +238,11 @@ test('a connection that a hook refuses ends its calls and is not opened again', 
   const error = await failure(synap.kv.increment('k'));
   expect(error).toMatchObject({ code: 'HOOK_REFUSED', message: 'please sign in', outcomeUnknown: false });
   expect(synap.state).toBe('idle');
+});
+
+test('a write that the member could not repeat is not repeated', async () => {
+  const [synap, proxy] = await proxied({ transport: 'websocket' });
+  proxy.renameError('QUEUE_NOT_FOUND', 'LEADER_LOST');
+  expect(await failure(synap.queues.publish(name(), 1))).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
+  expect(proxy.accepted).toBe(1);
 });
