@@ -98,7 +98,7 @@ test('the recipe leads from the archive to a shared report', { timeout: 900_000 
     await main.locator('a[href^="#/trace"]').click();
     await find('trace-of-the-job', /POST \/orders\/2\d[^]*invoice[^]*(cannot write the invoice: ENOENT[^]*){2}/);
 
-    await type('Keep the cause');
+    await type('Record the root cause');
     await open('Logs', 'shop', 'Patterns', /^cannot write the invoice/);
     await button(main, 'Explain').click();
     await see('explanation', main, 'What to check');
