@@ -1,12 +1,12 @@
 package io.synap.monitoring.ingest;
 
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.http.EndpointNormalizer;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.ingest.shipper.OtlpLogsProtocol;
 import io.synap.monitoring.geo.GeoLocator;
-import io.synap.monitoring.request.EndpointNormalizer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;

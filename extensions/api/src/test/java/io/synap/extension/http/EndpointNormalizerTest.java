@@ -1,4 +1,4 @@
-package io.synap.monitoring.request;
+package io.synap.extension.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

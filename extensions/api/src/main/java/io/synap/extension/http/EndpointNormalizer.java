@@ -1,6 +1,5 @@
-package io.synap.monitoring.request;
+package io.synap.extension.http;
 
-import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.text.TextTruncation;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
