@@ -9,6 +9,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,11 +148,13 @@ class ClusterRepairTest {
         String large = "x".repeat(2 << 20);
         int leader = members.write("b", "0");
         Path entries = members.data(leader).resolve("consensus");
+        // Each term starts a segment, so the stopped member can have all entries of the earlier segments.
+        long needed = segmentStarts(entries).max().orElseThrow();
         Eventually.until(() -> {
             for (int i = 0; i < 10; i++) {
                 members.write("large", large);
             }
-            return !hasFirstEntry(entries);
+            return segmentStarts(entries).min().orElseThrow() > needed;
         });
 
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {
@@ -164,10 +167,12 @@ class ClusterRepairTest {
         assertTakesPart();
     }
 
-    private static boolean hasFirstEntry(Path entries) {
+    /** The first index of each segment of a Raft log. */
+    private static LongStream segmentStarts(Path entries) {
         return Stream.of(entries.toFile().listFiles())
                 .flatMap(group ->
                         Stream.of(group.toPath().resolve("current").toFile().list()))
-                .anyMatch(name -> name.startsWith("log_0-") || name.equals("log_inprogress_0"));
+                .filter(name -> name.startsWith("log_"))
+                .mapToLong(name -> Long.parseLong(name.replaceAll("^\\D+|-.*", "")));
     }
 }
