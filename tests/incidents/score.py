@@ -1,0 +1,199 @@
+#!/usr/bin/env python3
+"""Scores Synap's log analysis on recordings, through the HTTP API and without a language model.
+
+Synap gets the log files and no hint. docs/benchmarks/incidents.md defines the measures.
+"""
+
+import argparse
+import json
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from itertools import takewhile
+from pathlib import Path
+from typing import Any
+
+from truth import Truth
+
+# A finding can begin before the onset: with its window, or with the last record before a silence.
+EARLY_MS_MAX = 30_000
+LATE_MS_MAX = 60_000
+ITEM_LINES_MAX = 8
+WAIT_SECONDS_MAX = 120
+
+
+@dataclass(frozen=True)
+class Answer:
+    """When the findings of a method begin, and the causes that it offers, the most probable first."""
+
+    findings_ms: list[int]
+    causes: list[str]
+
+
+@dataclass(frozen=True)
+class Score:
+    healthy: bool
+    detected: bool
+    rank: int | None
+    false_findings: int
+
+    def __str__(self) -> str:
+        detected = "" if self.healthy else "yes" if self.detected else "no"
+        return f"{detected:>9}{'' if self.healthy else self.rank or '-':>6}{self.false_findings:>7}"
+
+
+def score(answer: Answer, truth: Truth) -> Score:
+    incident = truth.incident
+    if incident is None:
+        return Score(healthy=True, detected=False, rank=None, false_findings=len(answer.findings_ms))
+    delays = [start - incident.onset_ms for start in answer.findings_ms]
+    return Score(
+        healthy=False,
+        detected=any(-EARLY_MS_MAX <= delay <= LATE_MS_MAX for delay in delays),
+        rank=next((rank for rank, text in enumerate(answer.causes, 1) if incident.is_named_by(text)), None),
+        false_findings=sum(delay < -EARLY_MS_MAX for delay in delays),
+    )
+
+
+def totals(scores: list[Score]) -> dict[str, int]:
+    incidents = [each for each in scores if not each.healthy]
+    return {
+        "incidents": len(incidents),
+        "detected": sum(each.detected for each in incidents),
+        "cause first": sum(each.rank == 1 for each in incidents),
+        "cause in the first three": sum(each.rank in (1, 2, 3) for each in incidents),
+        "findings before the onset": sum(each.false_findings for each in incidents),
+        "healthy runs": len(scores) - len(incidents),
+        "findings in healthy runs": sum(each.false_findings for each in scores if each.healthy),
+    }
+
+
+def numbered_items(explanation: str) -> list[str]:
+    """Returns the evidence of each item. Generic advice is left out, because it lists many possible causes."""
+    items = []
+    for item in re.split(r"^\d+\. ", explanation, flags=re.MULTILINE)[1:]:
+        lines = takewhile(lambda line: line.strip() not in ("", "What to check:"), item.splitlines())
+        evidence = [line for line in lines if not line.lstrip().startswith("Likely cause:")]
+        items.append("\n".join(evidence[:ITEM_LINES_MAX]))
+    return items
+
+
+def most_frequent_new_error(records: list[dict[str, Any]], truth: Truth) -> Answer:
+    """The baseline: patterns of errors that the first half lacks, by count. Each shows its whole first entry."""
+    patterns = defaultdict(list)
+    for record in sorted(records, key=lambda record: record["time_ms"]):
+        if record["level"] in ("error", "fatal"):
+            patterns[record["pattern_id"]].append(record)
+    firsts = [errors[0] for errors in sorted(patterns.values(), key=len, reverse=True)]
+    new = [first for first in firsts if first["time_ms"] > (truth.start_ms + truth.end_ms) / 2]
+    return Answer([first["time_ms"] for first in new], [first["body"] for first in new])
+
+
+def fetch(url: str, body: bytes | None = None) -> bytes:
+    with urllib.request.urlopen(url, body, WAIT_SECONDS_MAX) as response:
+        return bytes(response.read())
+
+
+def post(url: str, **fields: object) -> Any:
+    return json.loads(fetch(url, json.dumps(fields).encode()))
+
+
+def completed(collection: str, task: Any) -> Any:
+    deadline = time.monotonic() + WAIT_SECONDS_MAX
+    while task["status"] != "completed":
+        if task["status"] in ("failed", "cancelled") or time.monotonic() > deadline:
+            raise RuntimeError(f"not completed: {task}")
+        time.sleep(0.5)
+        task = json.loads(fetch(f"{collection}/{task['id']}"))
+    return task
+
+
+def evaluate(projects: str, recording: Path, replies: Path | None) -> tuple[Score, Score]:
+    """Returns the scores of Synap and of the baseline."""
+    truth = Truth.read(recording)
+    project = f"{projects}/{post(projects, id=f'run-{time.time_ns():x}')['id']}"
+    for log in sorted(recording.glob("*.log")):
+        completed(f"{project}/files", json.loads(fetch(f"{project}/files?wait=true&name={log.name}", log.read_bytes())))
+    analysis = completed(f"{project}/analyses", post(f"{project}/analyses", wait=True))
+    explanation = post(f"{project}/explain", analysis=analysis["id"], ai="off")["answer"]
+    findings = analysis["result"]["anomalies"]
+    records = [json.loads(line) for line in fetch(f"{project}/analyses/{analysis['id']}/export/jsonl").splitlines()]
+    if replies:
+        replies.mkdir(parents=True, exist_ok=True)
+        (replies / f"{recording.name}.txt").write_text(explanation)
+        (replies / f"{recording.name}.json").write_text(json.dumps(findings, indent=2))
+    answer = Answer([finding["from_ms"] for finding in findings], numbered_items(explanation))
+    return score(answer, truth), score(most_frequent_new_error(records, truth), truth)
+
+
+@contextmanager
+def synap_server(checkout: Path) -> Iterator[str]:
+    """Runs a server with default settings, and yields the URL of its projects."""
+    with ExitStack() as sockets:
+        http, resp, peer = (
+            sockets.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(3)
+        )
+    options = f"server --data data --http-port {http} --resp-port {resp} --set replication.port={peer}"
+    projects = f"http://127.0.0.1:{http}/api/v1/projects"
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        open(f"{folder}/server.log", "wb") as log,
+        subprocess.Popen(
+            [checkout.resolve() / "synap", *options.split()], cwd=folder, stdout=log, stderr=log
+        ) as server,
+    ):
+        try:
+            deadline = time.monotonic() + WAIT_SECONDS_MAX
+            while True:
+                try:
+                    fetch(projects)
+                    break
+                except OSError:
+                    if server.poll() is not None or time.monotonic() > deadline:
+                        sys.exit(f"the server did not start:\n{Path(log.name).read_text()}")
+                    time.sleep(0.5)
+            yield projects
+        finally:
+            server.kill()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folders", nargs="+", type=Path, help="recordings, or folders of them")
+    parser.add_argument("--checkout", type=Path, default=Path(__file__).resolve().parents[2], help="the build to score")
+    parser.add_argument("--replies", type=Path, help="a folder for the explanations and the findings")
+    parser.add_argument("--detected-min", type=int, default=0, help="fail if fewer incidents are detected")
+    parser.add_argument("--first-min", type=int, default=0, help="fail if fewer causes rank first")
+    parser.add_argument("--false-max", type=int, default=sys.maxsize, help="fail if healthy runs have more findings")
+    options = parser.parse_args()
+    recordings = sorted(truth.parent for folder in options.folders for truth in folder.rglob("truth.json"))
+    if not recordings:
+        parser.error("no recording found")
+    print(f"{'':30}{'Synap':>22}{'baseline':>22}\n{'':30}{' detected  rank  false' * 2}")
+    scores = []
+    with synap_server(options.checkout) as projects:
+        for recording in recordings:
+            scores.append(evaluate(projects, recording, options.replies))
+            print(f"{recording.name:30}", *scores[-1], sep="", flush=True)
+    synap, baseline = (totals(list(column)) for column in zip(*scores))
+    print()
+    for measure in synap:
+        print(f"{measure:30}{synap[measure]:>22}{baseline[measure]:>22}")
+    if (
+        synap["detected"] < options.detected_min
+        or synap["cause first"] < options.first_min
+        or synap["findings in healthy runs"] > options.false_max
+    ):
+        sys.exit("FAILED: the score is outside its limits")
+
+
+if __name__ == "__main__":
+    main()

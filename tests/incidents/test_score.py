@@ -1,0 +1,45 @@
+"""The scoring rules, as examples."""
+
+import unittest
+
+from scenarios import SETS
+from score import Answer, most_frequent_new_error, numbered_items, score
+from truth import Incident, Truth
+
+DISK_FULL = Truth(1, 0, 360_000, {}, Incident("orders", 200_000, "No space"))
+
+
+class ScoringTest(unittest.TestCase):
+    def test_only_evidence_in_a_numbered_item_names_the_cause(self) -> None:
+        explanation = (
+            "No space\n\n1. Status 502\nLikely cause: No space\nWhat to check:\n  - No space\n\n"
+            "2. Status 500\n\nNo space\n\n3. Write failed\n  Example: No space\n"
+        )
+        self.assertEqual(score(Answer([], numbered_items(explanation)), DISK_FULL).rank, 3)
+
+    def test_only_a_finding_that_begins_near_the_onset_detects(self) -> None:
+        scores = [score(Answer([start], []), DISK_FULL) for start in (169_999, 170_000, 260_000, 260_001)]
+        self.assertEqual([each.detected for each in scores], [False, True, True, False])
+        self.assertEqual([each.false_findings for each in scores], [1, 0, 0, 0])
+
+    def test_every_finding_of_a_healthy_run_is_false(self) -> None:
+        self.assertEqual(score(Answer([0, 300_000], []), Truth(1, 0, 360_000, {}, None)).false_findings, 2)
+
+    def test_baseline_ranks_new_errors_by_count(self) -> None:
+        seconds = {"error old": [10, 200, 201], "error rare": [200], "fatal often": [210, 211], "info new": [220]}
+        records = [
+            {"pattern_id": text, "body": text, "level": text.split()[0], "time_ms": second * 1000}
+            for text in seconds
+            for second in seconds[text]
+        ]
+        self.assertEqual(most_frequent_new_error(records, DISK_FULL).causes, ["fatal often", "error rare"])
+
+    def test_symptoms_name_no_cause(self) -> None:
+        symptoms = (
+            '"POST /orders HTTP/1.1" 502\nrequest failed: charge failed with status 500\n'
+            'connect() failed (111: Connection refused) while connecting to upstream: "http://127.0.0.1:8000/orders"'
+        )
+        for scenarios in SETS.values():
+            for name, scenario in scenarios.items():
+                if fault := scenario.fault:
+                    self.assertFalse(Incident(fault.service, 0, fault.cause).is_named_by(symptoms), name)
