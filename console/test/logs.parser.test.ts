@@ -33,6 +33,13 @@ function javaCases(): string[] {
     .filter((line) => line.length > 3);
 }
 
+/** The samples of the table of formats and of the general rules. */
+const samples = () =>
+  ['main/resources/io/synap/logs/parse/formats.txt', 'test/resources/io/synap/logs/parse/general-formats.txt']
+    .flatMap((name) => readFileSync(join(CHECKOUT, 'extensions/logs/src', name), 'utf8').split('\n'))
+    .filter((line) => line.startsWith('> '))
+    .map((line) => line.slice(2));
+
 /** Each line without one character, with another one at a place, and without its end. */
 function damaged(lines: string[]): string[] {
   return lines.flatMap((line, at) => {
@@ -83,7 +90,10 @@ async function compare(page: Page, zone: string, files: Record<string, Buffer>):
 
 test('the browser parses the cases of every format as the server does', ONCE_MORE, async ({ page }) => {
   const cases = javaCases();
-  const formats = await compare(page, 'Europe/Berlin', { cases: text([...cases, ...damaged(cases)]) });
+  const formats = await compare(page, 'Europe/Berlin', {
+    cases: text([...cases, ...damaged(cases)]),
+    samples: text(samples()),
+  });
 
   const manual = readFileSync(join(CHECKOUT, 'docs/reference/log-formats.md'), 'utf8');
   const section = manual.split('## ').find((each) => each.includes('| `log4j`')) ?? '';

@@ -34,10 +34,22 @@ public final class Substitutes {
 
     private Substitutes() {}
 
-    @Of("io.synap.logs.parse.TimestampParser")
+    @Of("io.synap.logs.parse.TimeZoneOffsets")
     static int offsetOf(ZoneId ignored, long localSeconds) {
         return zone.offsetSeconds((double) localSeconds);
     }
+
+    @Of("io.synap.logs.parse.TimeZoneOffsets")
+    static int ofRegion(String region, long localSeconds) {
+        int near = offsetAt(region, (double) localSeconds);
+        return near == Integer.MIN_VALUE ? near : offsetAt(region, (double) (localSeconds - near));
+    }
+
+    @JSBody(
+            params = {"region", "seconds"},
+            script = "try { var local = new Date(seconds * 1000).toLocaleString('en-US', { timeZone: region });"
+                    + " return Date.parse(local + ' UTC') / 1000 - seconds; } catch (unknown) { return -2147483648; }")
+    private static native int offsetAt(String region, double seconds);
 
     /** JavaScript has no fast numbers of 64 bits, so the caller looks at each byte. */
     @Of("io.synap.logs.parse.SwarByteSearch")

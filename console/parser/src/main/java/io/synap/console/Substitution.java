@@ -1,6 +1,10 @@
 package io.synap.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.teavm.model.AnnotationReader;
@@ -19,10 +23,12 @@ import org.teavm.model.Variable;
 import org.teavm.model.instructions.ConstructInstruction;
 import org.teavm.model.instructions.InvocationType;
 import org.teavm.model.instructions.InvokeInstruction;
+import org.teavm.model.instructions.StringConstantInstruction;
 
 /** Runs in the compiler, and makes the code of Synap call the methods of {@link Substitutes} instead of the originals. */
 public final class Substitution implements ClassHolderTransformer {
     private static final String SUBSTITUTES = "io.synap.console.Substitutes";
+    private static final String FORMAT_TABLE = "io.synap.logs.parse.LogFormatTable";
     private static final String GZIP = "java.util.zip.GZIPInputStream";
     private static final String GZIP_MEMBERS = "io.synap.console.GzipMembers";
 
@@ -41,12 +47,29 @@ public final class Substitution implements ClassHolderTransformer {
                     if (each instanceof ConstructInstruction creation
                             && creation.getType().equals(GZIP)) {
                         creation.setType(GZIP_MEMBERS);
+                    } else if (each instanceof InvokeInstruction call
+                            && call.getMethod().getClassName().equals(FORMAT_TABLE)
+                            && call.getMethod().getName().equals("text")) {
+                        inlineFormatTable(call);
                     } else if (each instanceof InvokeInstruction call) {
                         replaceConstructor(call, type.getName());
                         redirect(call, substitutes);
                     }
                 }
             }
+        }
+    }
+
+    /** A script has no resources. The comments and the samples are left out. */
+    private static void inlineFormatTable(InvokeInstruction call) {
+        try (InputStream in = Substitution.class.getResourceAsStream("/io/synap/logs/parse/formats.txt")) {
+            StringConstantInstruction table = new StringConstantInstruction();
+            table.setConstant(
+                    new String(in.readAllBytes(), UTF_8).replace("\r", "").replaceAll("(?m)^[#>=].*\n", ""));
+            table.setReceiver(call.getReceiver());
+            call.replace(table);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 

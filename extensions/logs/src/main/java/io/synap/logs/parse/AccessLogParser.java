@@ -10,6 +10,7 @@ final class AccessLogParser {
     private static final int WORDS_MIN = 3;
 
     private static final int STATUS_CHARS = 3;
+    private static final int SUFFIX_WORDS_MAX = 4;
 
     private AccessLogParser() {}
 
@@ -38,27 +39,32 @@ final class AccessLogParser {
         entryBuilder.fieldIfAny("host", client > 0 ? words[0] : "");
         entryBuilder.fieldIfAny("client", words[client]);
         entryBuilder.fieldIfAny("user", String.join(" ", Arrays.copyOfRange(words, client + 2, words.length)));
-        giveRequest(line, close + 3, requestEnd, entryBuilder);
+        HttpRequestFields.requestLine(line, close + 3, requestEnd, entryBuilder);
         entryBuilder.field("status", line.substring(status, status + STATUS_CHARS));
         int bytes = CharScanner.blanksEnd(line, status + STATUS_CHARS);
         int bytesEnd = CharScanner.wordEnd(line, bytes);
         entryBuilder.fieldIfAny("bytes", line.substring(bytes, bytesEnd));
         int refererEnd = giveQuoted(line, bytesEnd, "referer", entryBuilder);
-        giveQuoted(line, refererEnd, "user_agent", entryBuilder);
+        int end = giveQuoted(line, refererEnd, "user_agent", entryBuilder);
         entryBuilder.format(refererEnd > bytesEnd ? "combined" : "clf");
+        entryBuilder.isOneLine = true;
+        giveSuffix(line, end, entryBuilder, times);
         return true;
     }
 
-    private static void giveRequest(String line, int from, int to, LogEntryBuilder entryBuilder) {
-        int first = line.indexOf(' ', from, to);
-        if (first < 0) {
-            entryBuilder.fieldIfAny("request", line.substring(from, to));
-            return;
+    /** Many configurations of nginx append $request_time, which has three decimal places, or pairs. */
+    private static void giveSuffix(String line, int from, LogEntryBuilder entryBuilder, TimestampParser times) {
+        for (int at = CharScanner.blanksEnd(line, from), i = 0; at < line.length() && i < SUFFIX_WORDS_MAX; i++) {
+            int end = line.charAt(at) == '"' ? CharScanner.quoteEnd(line, at + 1) + 1 : CharScanner.wordEnd(line, at);
+            if (CharScanner.decimalEnd(line, at) == end && CharScanner.digitsEnd(line, at) == end - 4) {
+                HttpRequestFields.duration(line.substring(at, end), "s", entryBuilder);
+                return;
+            }
+            if (LogfmtParser.read(line, at, entryBuilder, times, false)) {
+                return;
+            }
+            at = CharScanner.blanksEnd(line, end);
         }
-        int last = line.lastIndexOf(' ', to - 1);
-        entryBuilder.field("method", line.substring(from, first));
-        entryBuilder.field("path", line.substring(first + 1, last > first ? last : to));
-        entryBuilder.fieldIfAny("protocol", last > first ? line.substring(last + 1, to) : "");
     }
 
     /** Returns the end of the quoted value after this blank; the index of the blank if there is none. */

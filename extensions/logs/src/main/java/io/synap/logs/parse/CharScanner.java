@@ -35,6 +35,16 @@ public final class CharScanner {
         return next;
     }
 
+    static boolean isAlphanumeric(char each) {
+        return isLetter(each) || isDigit(each);
+    }
+
+    /** The end of digits with an optional fraction. */
+    static int decimalEnd(String text, int from) {
+        int end = digitsEnd(text, from);
+        return end > from && at(text, end) == '.' && isDigit(at(text, end + 1)) ? digitsEnd(text, end + 1) : end;
+    }
+
     static int lettersEnd(String text, int from) {
         int next = from;
         while (isLetter(at(text, next))) {

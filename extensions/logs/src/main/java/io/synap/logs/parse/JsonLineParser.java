@@ -31,12 +31,12 @@ final class JsonLineParser {
         if (!isWhole && !(takesMessage && json.fields.hasMessage())) {
             return false;
         }
-        json.fields.applyTo(entryBuilder, times, takesMessage);
-        if (takesMessage && !json.fields.hasMessage()) {
+        boolean hasMessage = json.fields.applyTo(entryBuilder, times, takesMessage, true);
+        if (takesMessage && !hasMessage) {
             entryBuilder.message = new JsonLineParser(text, start).names();
             entryBuilder.isSubstitute = true;
         }
-        if (takesMessage && json.fields.wraps()) {
+        if (takesMessage && json.fields.wraps() && !entryBuilder.isDefined) {
             entryBuilder.wrapper("docker");
         } else {
             entryBuilder.format(FORMAT);

@@ -175,7 +175,10 @@ final class LineColumnSplitter {
             switch (kinds[i]) {
                 case TIME -> entryBuilder.time(timeNanos, isTimeExact);
                 case LEVEL -> {
-                    entryBuilder.level(hasLevel && !isEvident(i) ? LogEntryLevel.UNKNOWN : levels[i]);
+                    // Envoy has a logger [config] after its level.
+                    boolean isName = hasLevel
+                            && (!isEvident(i) || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
+                    entryBuilder.level(isName ? LogEntryLevel.UNKNOWN : levels[i]);
                     hasLevel = true;
                 }
                 case BRACKETED -> giveBracketed(entryBuilder, starts[i], ends[i]);
@@ -297,7 +300,7 @@ final class LineColumnSplitter {
             return -1;
         }
         if (timeNanos == 0) {
-            timeNanos = isEpoch ? TimestampParser.epoch(line, from, timeEnd) : times.nanos();
+            timeNanos = isEpoch ? EpochTime.nanos(line, from, timeEnd) : times.nanos();
             isTimeExact = isEpoch || times.isExact();
             shape = isEpoch ? TimestampParser.Shape.NO_DATE : times.shape();
         }

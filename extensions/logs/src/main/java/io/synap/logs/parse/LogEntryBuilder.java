@@ -37,8 +37,28 @@ final class LogEntryBuilder {
     boolean isPartial;
     /** Whether the line has no known format, and starts with neither a time nor a level. */
     boolean isBare;
-    /** Whether the next line has the level and the message, as java.util.logging writes them. */
-    boolean awaitsLevel;
+    /** Whether the level may only tell standard output from standard error, so that one in the text wins. */
+    boolean isLevelOfOutput;
+    /** Whether no header was found in the line, even by a search. */
+    boolean isHeadless;
+    /** Whether its format writes each entry as one line, as JSON and access logs do. */
+    boolean isOneLine;
+    /** Whether a row of a table of formats has matched. */
+    boolean isDefined;
+    /** The container that a prefix of the line names; else empty. */
+    String container = "";
+    /** The line of a program, if it has no known format; else empty. */
+    String unknownLine = "";
+    /** The first further line that is not empty. It is the message if the first line has only a header. */
+    String secondLine = "";
+    /** The formats of the project. */
+    LogFormats ownFormats = LogFormats.NONE;
+    /** Takes the values of further lines, if its format has any. */
+    @Nullable
+    LogFormatValues open;
+
+    @Nullable
+    SyslogMessage syslog;
     /** The field of the previous entry that this line fills, as DETAIL of PostgreSQL does; else empty. */
     String detail = "";
     /** The key of the header that the message still has; -1 if it has none. */
@@ -78,6 +98,13 @@ final class LogEntryBuilder {
 
     void level(LogEntryLevel found) {
         level = found == LogEntryLevel.UNKNOWN ? level : found;
+        isLevelOfOutput &= found == LogEntryLevel.UNKNOWN;
+    }
+
+    /** systemd and Docker give all of standard output the severity 6, and Docker gives standard error 3. */
+    void syslogSeverity(int severity) {
+        level = LogEntryLevel.ofSyslog(severity);
+        isLevelOfOutput = severity == 3 || severity == 6;
     }
 
     void field(String name, String value) {
@@ -91,6 +118,15 @@ final class LogEntryBuilder {
         if (!fits || value.length() > VALUE_CHARS_MAX) {
             fields.put(CUT, "true");
         }
+    }
+
+    /** Empty if there is none. */
+    String field(String name) {
+        return fields == null ? "" : fields.getOrDefault(name, "");
+    }
+
+    Map<String, String> fields() {
+        return fields == null ? Map.of() : fields;
     }
 
     /** An empty value, or the dash that stands for one, gives no field. */
@@ -154,6 +190,7 @@ final class LogEntryBuilder {
                 level = named;
                 format(MESSAGE);
             }
+            case "default_level" -> level = level == LogEntryLevel.UNKNOWN ? LogEntryLevel.of(value) : level;
             case "logger" -> logger = value.isEmpty() ? logger : value;
             case "thread" -> thread = value.isEmpty() ? thread : value;
             case "trace_id" -> traceId = value.isEmpty() ? traceId : value;

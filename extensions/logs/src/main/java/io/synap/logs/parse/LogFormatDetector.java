@@ -20,39 +20,102 @@ final class LogFormatDetector {
     private final TimestampParser times;
     private final LineColumnSplitter columns;
     private final LogPrefixLearner headers;
+    private final LogFormats own;
+    private final LinePatternMatcher matcher;
+    private final ContainerLineUnwrapper containers;
+    private final ColumnDirectiveParser directives = new ColumnDirectiveParser();
     /** That of the last line of syslog. */
     private String host = "";
 
-    LogFormatDetector(TimestampParser times, LogPrefixLearner headers) {
+    LogFormatDetector(TimestampParser times, LogPrefixLearner headers, LogFormats own) {
         this.times = times;
         this.columns = new LineColumnSplitter(times);
+        this.matcher = new LinePatternMatcher(times);
+        this.containers = new ContainerLineUnwrapper(times);
         this.headers = headers;
+        this.own = own;
+    }
+
+    /** About how much heap the learned state uses. */
+    long bytes() {
+        return headers.bytes() + directives.bytes();
     }
 
     /** The builder of a text. If that is JSON or wraps a line, it is read so far. */
     LogEntryBuilder open(String text) {
         String plain = CharScanner.withoutColours(CharScanner.at(text, 0) == '\uFEFF' ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
-        if (!JsonLineParser.read(plain, 0, entryBuilder, times, true)) {
-            unwrapCri(entryBuilder);
+        entryBuilder.ownFormats = own;
+        LogFormat format = own.find(entryBuilder.message, matcher, times);
+        if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, times, true)) {
+            containers.unwrap(entryBuilder);
         }
         return entryBuilder;
     }
 
-    /** {@code 2026-03-01T10:00:00.123456789Z stdout F line} */
-    private void unwrapCri(LogEntryBuilder entryBuilder) {
-        String line = entryBuilder.message;
-        int blank = CharScanner.at(line, 10) == 'T' ? line.indexOf(' ') : -1;
-        boolean isCri = blank > 0 && (line.startsWith("stdout ", blank + 1) || line.startsWith("stderr ", blank + 1));
-        char tag = isCri ? CharScanner.at(line, blank + 8) : 0;
-        if ((tag == 'F' || tag == 'P') && CharScanner.at(line, blank + 9) <= ' ' && times.scan(line, 0) == blank) {
-            entryBuilder.wrapper("cri");
-            entryBuilder.time(times.nanos(), times.isExact());
-            entryBuilder.field("stream", line.substring(blank + 1, blank + 7));
-            entryBuilder.message = line.substring(Math.min(line.length(), blank + 10));
+    /** Whether an indented line starts an entry, because its format pads the first number. */
+    boolean isPaddedHeader(String line) {
+        return CharScanner.at(line, 0) <= ' '
+                && CharScanner.isDigit(CharScanner.at(line, CharScanner.blanksEnd(line, 0)))
+                && (own.find(line, matcher, times) != null
+                        || LogFormatTable.FORMATS.find(line, matcher, times) != null);
+    }
 
-            entryBuilder.isPartial = tag == 'P';
+    /** Whether the line is JSON or starts with a time, other than the one that an entry of a block format still lacks. */
+    boolean startsWithHeader(String line, LogEntryBuilder open) {
+        boolean lacksTime = open.timeNanos == 0 && open.level == LogEntryLevel.UNKNOWN;
+        return line.equals("{}")
+                || line.startsWith("{\"")
+                || (!lacksTime && times.scan(line, line.startsWith("[") ? 1 : 0) > 0);
+    }
+
+    /** Whether the line starts an entry of this format, or of another one of the project. */
+    boolean startsEntry(LogFormat format, LinePattern entryStart, String line) {
+        if (matcher.matches(format, entryStart, line)) {
+            return true;
         }
+        LogFormat other = own.find(line, matcher, times);
+        return other != null && !other.equals(format);
+    }
+
+    /** Whether the format of an entry has a pattern for this further line. */
+    boolean readFurtherLine(String line, LogFormatValues values) {
+        for (LinePattern each : values.format.furtherLines) {
+            if (matcher.matches(values.format, each, line)) {
+                matcher.applyTo(values);
+                TraceIdExtractor.find(line, values.entryBuilder);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether one of the formats has a pattern for the message. */
+    private boolean readDefined(LogFormats formats, LogEntryBuilder entryBuilder) {
+        LogFormat format = formats.find(entryBuilder.message, matcher, times);
+        boolean isLine = entryBuilder.isLine();
+        if (format == null || (format.isBuiltIn && format.isMultiline() && !isLine)) {
+            return false;
+        }
+        LogFormatValues values = new LogFormatValues(format, entryBuilder, times);
+        if (format.firstLine != null) {
+            int length = entryBuilder.message.length();
+            entryBuilder.format(format.name);
+            entryBuilder.isDefined = true;
+            matcher.applyTo(values);
+            values.complete();
+            entryBuilder.isOneLine |= !entryBuilder.field("status").isEmpty();
+            if (values.hasMessage() && entryBuilder.message.length() < length) {
+                readFields(entryBuilder);
+            }
+        } else {
+            matcher.applyTo(values);
+        }
+        if (format.isMultiline() && isLine && entryBuilder.open == null) {
+            values.awaitMessage();
+            entryBuilder.open = values;
+        }
+        return format.firstLine != null;
     }
 
     /** Reads the first line of an entry. A header that is not settled is left for {@link #finish}. */
@@ -61,8 +124,10 @@ final class LogFormatDetector {
         int key = -1;
         boolean isUnknown = !readKnown(entryBuilder) && isLine;
         // The message of another format has a header only if it starts with a date.
-        if (isUnknown ? columns.has(0) : startsWithDate(entryBuilder.message)) {
+        if (isUnknown ? columns.has(0) : entryBuilder.open == null && startsWithDate(entryBuilder.message)) {
             key = LogPrefixLearner.key(columns);
+            entryBuilder.unknownLine = isUnknown ? entryBuilder.message : "";
+            entryBuilder.isHeadless = key <= LogPrefixLearner.LATE_TIME && entryBuilder.open == null;
             entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
             // The class of an exception looks like that of a logger.
             boolean isThrown = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
@@ -94,14 +159,72 @@ final class LogFormatDetector {
             columns.reset(entryBuilder.message, ' ');
             columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isEvident(0) ? 1 : 0);
         }
+        if (entryBuilder.isLevelOfOutput) {
+            LogEntryLevel ofOutput = entryBuilder.level;
+            if (LogHeaderSearch.level(entryBuilder.message, entryBuilder) == 0) {
+                entryBuilder.level = ofOutput;
+                entryBuilder.level(MultilineDetector.levelOfFailure(entryBuilder.message));
+            }
+        }
+        boolean hadLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
+        LogEntryLevel failure =
+                hadLevel ? LogEntryLevel.UNKNOWN : MultilineDetector.levelOfFailure(entryBuilder.message);
+        if (!entryBuilder.isSubstitute && !(entryBuilder.isBare && failure != LogEntryLevel.UNKNOWN)) {
+            search(entryBuilder, failure);
+        }
         if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
-            entryBuilder.level = MultilineDetector.levelOfFailure(entryBuilder.message);
+            boolean hasTrace =
+                    failure == LogEntryLevel.UNKNOWN && MultilineDetector.startsTrace(entryBuilder.secondLine);
+            entryBuilder.level = hasTrace ? LogEntryLevel.ERROR : failure;
+        }
+    }
+
+    /** Searches the line for what neither its format nor its learned header has given. */
+    private void search(LogEntryBuilder entryBuilder, LogEntryLevel failure) {
+        boolean isUnknown = !entryBuilder.unknownLine.isEmpty();
+        String line = isUnknown ? entryBuilder.unknownLine : entryBuilder.message;
+        int headerEnd = 0;
+        if (entryBuilder.level == LogEntryLevel.UNKNOWN && (isUnknown || failure == LogEntryLevel.UNKNOWN)) {
+            headerEnd = LogHeaderSearch.level(line, entryBuilder);
+        }
+        boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
+        if (!(hasLevel && (entryBuilder.isOneLine || entryBuilder.isDefined))
+                && entryBuilder.field("status").isEmpty()) {
+            LogEntryLevel ofStatus = HttpRequestFields.find(hasLevel ? entryBuilder.message : line, entryBuilder);
+            if (!hasLevel && ofStatus != LogEntryLevel.UNKNOWN) {
+                entryBuilder.level = ofStatus;
+                entryBuilder.isOneLine = true;
+            }
+        }
+        if (!isUnknown) {
+            return;
+        }
+        boolean isHeaded = !entryBuilder.isHeadless
+                || entryBuilder.level != LogEntryLevel.UNKNOWN
+                || (!entryBuilder.isBare && headers.hasLateTimes());
+        if (entryBuilder.timeNanos == 0) {
+            int timeEnd = LogHeaderSearch.time(line, entryBuilder, times);
+            isHeaded |= timeEnd > 0 && (entryBuilder.isBare || times.scan(line, 0) > 0);
+            // After a level that starts the line, a sentence can name any time.
+            boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.isHeadless);
+            entryBuilder.timeNanos = isOfMessage ? 0 : entryBuilder.timeNanos;
+            headerEnd = Math.max(headerEnd, timeEnd);
+        } else {
+            isHeaded |= headers.hasOnlyLateHeaders();
+            // The message stays, because stored patterns depend on it.
+            headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
+        }
+        entryBuilder.isHeadless = !isHeaded;
+        if (isHeaded && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
+            entryBuilder.format(LogPrefixLayout.FORMAT);
+            LogHeaderSearch.cut(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
         }
     }
 
     /** Lets go of the last line. */
     void clear() {
         columns.reset("", ' ');
+        matcher.clear();
         times.clear();
     }
 
@@ -126,7 +249,15 @@ final class LogFormatDetector {
     private boolean readKnown(LogEntryBuilder entryBuilder) {
         for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.isSubstitute; depth++) {
             String line = entryBuilder.message;
-
+            if (readDefined(own, entryBuilder)
+                    || (entryBuilder.isLine() && directives.read(line, entryBuilder, times))) {
+                return true;
+            }
+            // The kernel's audit log looks like logfmt.
+            if ((line.startsWith("type=") || line.startsWith("node="))
+                    && readDefined(LogFormatTable.FORMATS, entryBuilder)) {
+                return true;
+            }
             if (LogfmtParser.read(line, 0, entryBuilder, times, true)) {
                 // Its message can be the same pairs.
                 return true;
@@ -135,22 +266,23 @@ final class LogFormatDetector {
                     || (entryBuilder.isLine() && applySyslog(SyslogMessage.ofProtocol(line, times), entryBuilder))) {
                 continue;
             }
-            if (KnownLogFormatParsers.klog(line, entryBuilder, times)
-                    || KnownLogFormatParsers.basicPython(line, entryBuilder)
-                    || KnownLogFormatParsers.redis(line, entryBuilder, times)) {
-                return true;
-            }
             columns.reset(line, ' ');
             if (columns.is(0, Kind.TIME)
                     && columns.shape() != TimestampParser.Shape.NO_DATE
                     && applySyslog(SyslogMessage.ofFile(line, times, columns.end(0), host), entryBuilder)) {
                 continue;
             }
-            if (KnownLogFormatParsers.read(columns, entryBuilder)) {
+            if ((!columns.is(0, Kind.TIME)
+                            && !columns.is(0, Kind.LEVEL)
+                            && AccessLogParser.read(line, entryBuilder, times))
+                    || readDefined(LogFormatTable.FORMATS, entryBuilder)) {
+                return true;
+            }
+            if (Log4jLayoutParser.read(columns, entryBuilder)) {
                 readFields(entryBuilder);
                 return true;
             }
-            return (!columns.is(0, Kind.TIME) && AccessLogParser.read(line, entryBuilder, times)) || depth > 0;
+            return (columns.is(0, Kind.LEVEL) && AccessLogParser.read(line, entryBuilder, times)) || depth > 0;
         }
         return true;
     }
@@ -160,6 +292,8 @@ final class LogFormatDetector {
             return false;
         }
         host = syslog.host();
+        entryBuilder.syslog = syslog;
+        entryBuilder.isOneLine = true;
         entryBuilder.format("syslog");
         entryBuilder.message = syslog.message().stripLeading();
         entryBuilder.logger = syslog.app();
@@ -167,8 +301,11 @@ final class LogFormatDetector {
             entryBuilder.time(times.nanos(), times.isExact());
         }
         if (syslog.priority() >= 0) {
-            entryBuilder.level = LogEntryLevel.ofSyslog(syslog.priority() % 8);
+            entryBuilder.syslogSeverity(syslog.priority() % 8);
             entryBuilder.field("facility", FACILITIES.get(syslog.priority() / 8));
+        } else if (syslog.app().startsWith("%") || syslog.app().contains(" ")) {
+            // Cisco has the severity in its tag, and BusyBox before it.
+            LogHeaderSearch.level(syslog.app(), entryBuilder);
         }
         entryBuilder.fieldIfAny("host", syslog.host());
         entryBuilder.fieldIfAny("app", syslog.app());

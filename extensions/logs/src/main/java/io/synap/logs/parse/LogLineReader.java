@@ -53,14 +53,14 @@ public final class LogLineReader {
         lineFeed = (start.contains("\r") && !start.contains("\n") ? "\r" : "\n").getBytes(charset);
     }
 
-    private static InputStream decompressed(InputStream input) throws IOException {
+    static InputStream decompressed(InputStream input) throws IOException {
         PushbackInputStream in = new PushbackInputStream(input, 2);
         byte[] start = in.readNBytes(2);
         in.unread(start);
         return Arrays.equals(start, new byte[] {0x1f, (byte) 0x8b}) ? new GZIPInputStream(in, GZIP_BYTES) : in;
     }
 
-    private static byte[] start(InputStream in) throws IOException {
+    static byte[] start(InputStream in) throws IOException {
         byte[] start = new byte[0];
         int length = 0;
         while (length == start.length && length < LINE_BYTES_MAX) {

@@ -40,8 +40,14 @@ record LogPrefixLayout(char separator, int columns, char closing) {
             entryBuilder.logger = line.text(count++);
         }
         boolean isOfGo = count == 1 && line.kind(0) == Kind.TIME && line.shape() == TimestampParser.Shape.SLASHES;
-        entryBuilder.format(isOfGo ? KnownLogFormatParsers.GO : FORMAT);
+        entryBuilder.format(isOfGo ? "go" : FORMAT);
         entryBuilder.message = line.rest(count - 1);
+        if (entryBuilder.message.isEmpty()
+                && line.is(count - 1, Kind.BRACKETED)
+                && line.text(count - 1).contains(" ")) {
+            // Some layouts have the message in brackets too.
+            entryBuilder.message = line.text(count - 1);
+        }
         if (closing != ' ' && closing == separator && line.has(count)) {
             entryBuilder.message = line.text(count);
             entryBuilder.logger =

@@ -16,7 +16,7 @@ final class LogPrefixLearner {
     /** The keys of the headers. The others tell the shape of the time and whether a bracket precedes it. */
     static final int NO_TIME = 0;
 
-    private static final int LATE_TIME = 1;
+    static final int LATE_TIME = 1;
     private static final int LEVEL_FIRST = 2;
     private static final int LEVEL_AND_TIME = 3;
     private static final int TIME_FIRST = 4;
@@ -131,7 +131,7 @@ final class LogPrefixLearner {
     }
 
     /** Whether hours, minutes and seconds stand near the start. */
-    private static boolean showsTime(String line) {
+    static boolean showsTime(String line) {
         int end = Math.clamp(line.length() - 3, 0, TIME_INDEX_MAX);
         for (int i = line.indexOf(':', 0, end); i >= 0; i = line.indexOf(':', i + 1, end)) {
             if (i > 0
@@ -153,6 +153,16 @@ final class LogPrefixLearner {
             withoutTime /= 2;
             withLateTime /= 2;
         }
+    }
+
+    /** Whether enough lines have a time that is not their first column; else such a time is part of a message. */
+    boolean hasLateTimes() {
+        return withLateTime > entries - withoutTime - withLateTime && withLateTime * 4 >= withoutTime;
+    }
+
+    /** Whether almost no line starts with a time or a level, or has a known format. */
+    boolean hasOnlyLateHeaders() {
+        return (withoutTime + withLateTime) * 16 > entries * 15;
     }
 
     /** Learns from a line, and returns false if its header is settled. */

@@ -3,43 +3,70 @@ package io.synap.logs.parse;
 import io.synap.extension.text.TextTruncation;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Parses the lines of one program, and detects their format. Confined to one thread. */
 public final class LogStreamParser {
     /** The format of the rest of an entry that was parsed in an earlier call, or that another entry has interrupted. */
     public static final String CONTINUATION = "continuation";
 
-    private static final int BYTES = 1_000;
-    /** Of the message of an exception. */
+    private static final int BYTES = 1_300;
+    private static final int CONTAINERS_MAX = 64;
+    /** Of a message whose lines are not indented. */
     private static final int MESSAGE_LINES_MAX = 100;
 
     /** An entry and the index of its first line. */
-    private record Started(LogEntryBuilder draft, int line, boolean isWhole, Output output, boolean isRest) {}
+    private record Started(LogEntryBuilder draft, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
 
-    /** The log of a container mixes standard output and standard error, and an entry has the lines of only one of them. */
-    private static final class Output {
-        final MultilineDetector entries = new MultilineDetector();
-        /** The fields that a continuation inherits. */
-        final LogEntryBuilder last = new LogEntryBuilder("");
-    }
+    private final ProgramOutput standard;
+    private final ProgramOutput error;
+    /** By name, the least recently used one first. What they have learned is not saved. */
+    private final Map<String, ProgramOutput> containers = new LinkedHashMap<>();
 
-    private final Output standard = new Output();
-    private final Output error = new Output();
     private final TimestampParser times = new TimestampParser();
     private final LogPrefixLearner headers;
+    private final LogFormats ownFormats;
     private final LogFormatDetector formats;
     /** That of the last line. */
-    private Output output;
+    private ProgramOutput output;
 
     /** @param saved the result of {@link #save}; empty for a program that is not known yet */
     public LogStreamParser(String saved) {
+        this(saved, LogFormats.NONE);
+    }
+
+    /** @param ownFormats those of the project, which win over the built-in ones */
+    public LogStreamParser(String saved, LogFormats ownFormats) {
+        this.ownFormats = ownFormats;
+        headers = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
+        formats = new LogFormatDetector(times, headers, ownFormats);
+        standard = new ProgramOutput(formats);
+        error = new ProgramOutput(formats);
         char order = CharScanner.at(saved, 1);
         output = CharScanner.isUpper(order) ? error : standard;
         output.entries.restore(CharScanner.at(saved, 0));
         times.setDayFirst(order == 'd' || order == 'D');
-        headers = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
-        formats = new LogFormatDetector(times, headers);
+    }
+
+    /** The body of an entry without what a container's runtime or syslog has put around each line. Thread-safe. */
+    public static String unwrap(String body) {
+        LogFormatDetector formats =
+                new LogFormatDetector(new TimestampParser(), new LogPrefixLearner(""), LogFormats.NONE);
+        StringBuilder plain = new StringBuilder(body.length());
+        String separator = "";
+        for (String line : body.split("\n", -1)) {
+            LogEntryBuilder opened = formats.open(line);
+            SyslogMessage syslog = opened.isWrapped ? null : SyslogMessage.parse(line);
+            plain.append(separator)
+                    .append(
+                            opened.isWrapped
+                                    ? opened.message
+                                    : syslog == null ? line : syslog.message().replace("#011", "\t"));
+            separator = opened.isPartial ? "" : "\n";
+        }
+        return plain.toString();
     }
 
     /**
@@ -56,27 +83,24 @@ public final class LogStreamParser {
         for (int i = 0; i < lines.size(); i++) {
             RawLogLine line = lines.get(i);
             LogEntryBuilder entryBuilder = formats.open(line.whole() ? withoutBlankStart(line.text()) : line.text());
-            Output own = entryBuilder.isOfStandardError() ? error : standard;
+            ProgramOutput own = outputOf(entryBuilder);
             boolean follows = i > 0 && own == output;
             output = own;
-            if (follows
-                    && !line.whole()
-                    && !started.getLast().isWhole
-                    && KnownLogFormatParsers.julMessage(entryBuilder.message, started.getLast().draft)) {
-                TraceIdExtractor.find(entryBuilder.message, started.getLast().draft);
-                continue;
-            }
-            String text = entryBuilder.format.equals(JsonLineParser.FORMAT) ? "" : entryBuilder.message;
+            String text = entryBuilder.isLine() ? entryBuilder.message : "";
             if (entryBuilder.isPartial && !line.whole() && !output.entries.isAwaiting()) {
                 joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
             }
-            boolean continues = read(entryBuilder, line.whole());
+            boolean continues = output.read(entryBuilder, line);
             if (!continues || !follows) {
                 started.add(new Started(entryBuilder, i, line.whole(), output, continues));
             }
             thrown = follows ? thrown : -1;
             if (continues && !entryBuilder.detail.isEmpty()) {
                 started.getLast().draft.field(entryBuilder.detail, entryBuilder.message);
+            } else if (continues
+                    && follows
+                    && started.getLast().draft.secondLine.isEmpty()) {
+                started.getLast().draft.secondLine = text;
             }
             if (line.whole() || !(continues || entryBuilder.isBare)) {
                 thrown = -1;
@@ -88,13 +112,66 @@ public final class LogStreamParser {
                 thrown = started.size() - 1;
             }
         }
+        return entries(started, lines);
+    }
+
+    private ProgramOutput outputOf(LogEntryBuilder entryBuilder) {
+        if (entryBuilder.container.isEmpty()) {
+            return entryBuilder.isOfStandardError() ? error : standard;
+        }
+        ProgramOutput known = containers.remove(entryBuilder.container);
+        ProgramOutput own = known != null
+                ? known
+                : new ProgramOutput(new LogFormatDetector(times, new LogPrefixLearner(""), ownFormats));
+        containers.put(entryBuilder.container, own);
+        if (containers.size() > CONTAINERS_MAX) {
+            containers.remove(containers.keySet().iterator().next());
+        }
+        return own;
+    }
+
+    private List<ParsedLogEntry> entries(List<Started> started, List<RawLogLine> lines) {
+        for (Started each : started) {
+            if (!each.isRest) {
+                each.output.formats.finish(each.draft);
+                each.output.count(each.draft);
+            }
+        }
         List<ParsedLogEntry> parsed = new ArrayList<>(started.size());
-        for (int i = 0; i < started.size(); i++) {
-            int end = i + 1 < started.size() ? started.get(i + 1).line : lines.size();
-            parsed.add(entry(started.get(i), lines, end));
+        for (int i = 0; i < started.size(); ) {
+            int next = afterMessage(started, i);
+            LogEntryBuilder draft = started.get(i).draft;
+            if (draft.message.isEmpty()) {
+                boolean isJoined = draft.secondLine.isEmpty() && next > i + 1;
+                draft.message = (isJoined ? started.get(i + 1).draft.unknownLine : draft.secondLine).strip();
+            }
+            parsed.add(entry(started.get(i), lines, next < started.size() ? started.get(next).line : lines.size()));
+            i = next;
         }
         formats.clear();
+        containers.values().forEach(each -> each.formats.clear());
         return parsed;
+    }
+
+    /** The index after the lines without a header that continue the message of an entry. A failure never hides in a harmless entry. */
+    private static int afterMessage(List<Started> started, int index) {
+        Started head = started.get(index);
+        int next = index + 1;
+        LogEntryBuilder first = head.isRest ? head.output.last : head.draft;
+        if (head.isWhole || head.draft.isHeadless || head.draft.isOneLine || !head.output.writesHeaders(first)) {
+            return next;
+        }
+        for (; next < started.size(); next++) {
+            Started each = started.get(next);
+            if (each.isWhole
+                    || each.output != head.output
+                    || !each.draft.isHeadless
+                    || MultilineDetector.isCrash(each.draft.unknownLine)
+                    || (each.draft.level != LogEntryLevel.UNKNOWN && first.level.compareTo(LogEntryLevel.WARN) < 0)) {
+                break;
+            }
+        }
+        return next - index > MESSAGE_LINES_MAX ? index + 1 : next;
     }
 
     /** The level or the message of JSON can be in any part of a line that the runtime of a container has split. */
@@ -137,26 +214,6 @@ public final class LogStreamParser {
         return CharScanner.at(text, 0) <= ' ' ? text.stripLeading() : text;
     }
 
-    /** Returns whether the line continues an entry; if it does not, it is parsed. */
-    private boolean read(LogEntryBuilder entryBuilder, boolean whole) {
-        MultilineDetector entries = output.entries;
-        boolean isPartial = entryBuilder.isPartial;
-        boolean mayContinue = entries.isStarted() && !whole;
-        // The message of JSON is no line: it can look like a stack trace, or be empty.
-        boolean continues = !whole
-                && entries.continues(entryBuilder.format.equals(JsonLineParser.FORMAT) ? "{}" : entryBuilder.message);
-        if (!continues) {
-            formats.read(entryBuilder);
-            continues = mayContinue && !entryBuilder.detail.isEmpty();
-        }
-        if (whole) {
-            entries.end();
-        } else if (isPartial) {
-            entries.await();
-        }
-        return continues;
-    }
-
     private ParsedLogEntry entry(Started start, List<RawLogLine> lines, int end) {
         LogEntryBuilder entryBuilder = start.draft;
         RawLogLine first = lines.get(start.line);
@@ -166,7 +223,6 @@ public final class LogStreamParser {
             inherit(start.output.last, entryBuilder);
             entryBuilder.time(own, true);
         } else {
-            formats.finish(entryBuilder);
             TraceIdExtractor.find(first.text(), entryBuilder);
         }
         inherit(entryBuilder, start.output.last);
@@ -198,6 +254,10 @@ public final class LogStreamParser {
 
     /** About how much heap it uses. */
     public long bytes() {
-        return BYTES + headers.bytes();
+        long bytes = BYTES + formats.bytes();
+        for (ProgramOutput each : containers.values()) {
+            bytes += BYTES + each.formats.bytes();
+        }
+        return bytes;
     }
 }

@@ -34,13 +34,13 @@ final class LogfmtParser {
         if (!hasQuotedMessage && (next < text.length() || (pairs < 2 && takesMessage && !fields.hasMessage()))) {
             return false;
         }
-        fields.applyTo(entryBuilder, times, takesMessage);
+        fields.applyTo(entryBuilder, times, takesMessage, false);
         entryBuilder.format("logfmt");
         return true;
     }
 
     /** The end of the key that starts here; -1 if none does. */
-    private static int equalsAt(String text, int start) {
+    static int equalsAt(String text, int start) {
         for (int i = start; i < text.length(); i++) {
             char each = text.charAt(i);
             if (each == '=') {

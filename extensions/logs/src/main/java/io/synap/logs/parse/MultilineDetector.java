@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Finds the lines that belong to the entry before them: blank lines, indented lines, and the stack traces of Java, Python, Go,
- * Node.js and Rust. Confined to one thread; it sees the lines of one source in order.
+ * Node.js, Rust, .NET and PHP. Confined to one thread; it sees the lines of one source in order.
  */
 public final class MultilineDetector {
     private enum State {
@@ -15,7 +15,9 @@ public final class MultilineDetector {
         /** The next line that is not indented names the exception. */
         PYTHON_FRAMES,
         /** Functions are not indented. */
-        GO_FRAMES
+        GO_FRAMES,
+        /** Another traceback starts an entry, unless a line has chained it to this one. */
+        PYTHON_ENDED
     }
 
     private static final List<String> CONTINUATIONS = List.of(
@@ -26,14 +28,33 @@ public final class MultilineDetector {
             "note: run with `RUST_BACKTRACE",
             "note: Some details are omitted",
             "Node.js v",
+            "Emitted 'error' event",
+            "Require stack:",
+            "Stack trace:",
+            "[stacktrace]",
+            "[previous exception]",
+            "--- End of ",
+            "runtime stack:",
             "[signal SIG");
 
+    /** The drivers of Python add these to the message of an exception. */
+    private static final String[] SQL_DETAILS = {
+        "LINE ", "DETAIL:  ", "HINT:  ", "CONTEXT:  ", "[SQL: ", "[parameters: ", "(Background on "
+    };
+
+    private static final String[] FATAL_CRASHES = {"panic: ", "fatal error: ", "Fatal Python error: ", "Fatal error"};
+    private static final String[] CRASHES = {
+        "Exception in thread ", "Unhandled exception", "Unhandled Exception", "terminate called "
+    };
+
     private static final List<State> STATES = List.of(State.values());
+    private static final int UNTIMED_LINES_MAX = 50;
     private static final int CLASS_CHARS_MAX = 256;
     /** Python names a class in a function {@code take.<locals>.Closed}. */
     private static final String NAME_MARKS = ".<>";
 
     private State state = State.NONE;
+    private int untimedLinesLeft;
     private boolean started;
     /** Rust writes the message of a panic on the next line, and a container's runtime splits long lines. */
     private boolean awaitsMessage;
@@ -71,8 +92,26 @@ public final class MultilineDetector {
         return started;
     }
 
-    /** Whether this line continues the entry of the line before it. */
+    /** Whether no line has continued the entry, and it is no stack trace. */
+    boolean isAtFirstLine() {
+        return state == State.FIRST_LINE;
+    }
+
+    /** The format of the entry has taken a line. */
+    void joined() {
+        awaitsMessage = false;
+        state = State.FIRST_LINE;
+    }
+
+    /** Whether this line probably continues the entry of the line before it, so that a batch should not end between them. */
     public boolean continues(String line) {
+        boolean showsTime = LogPrefixLearner.showsTime(line);
+        untimedLinesLeft = showsTime ? UNTIMED_LINES_MAX : Math.max(0, untimedLinesLeft - 1);
+        return continuesEntry(line) || (!showsTime && untimedLinesLeft > 0);
+    }
+
+    /** Whether this line continues the entry of the line before it. */
+    boolean continuesEntry(String line) {
         boolean isBlank = line.isBlank();
         if (started && (isBlank || continuesTrace(line))) {
             awaitsMessage = false;
@@ -94,6 +133,31 @@ public final class MultilineDetector {
         return line.startsWith("thread '") && line.contains(" panicked at ");
     }
 
+    static boolean startsTrace(String line) {
+        return line.startsWith("Traceback (") || (!line.isEmpty() && isException(line));
+    }
+
+    /** Whether a runtime writes this line when a thread or the process dies. */
+    static boolean isCrash(String line) {
+        return startsWithAny(line, FATAL_CRASHES) || startsWithAny(line, CRASHES) || isPanic(line);
+    }
+
+    private static boolean startsWithAny(String line, String[] starts) {
+        for (String each : starts) {
+            if (line.startsWith(each)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** {@code cart.rb:7:in `total': message (Class)} */
+    private static boolean isOfRuby(String line) {
+        return line.endsWith(")")
+                && line.indexOf(":in ", 0, Math.min(line.length(), CharScanner.wordEnd(line, 0) + 1)) > 0
+                && line.contains("': ");
+    }
+
     /** The level of a message that starts a stack trace, or starts as "error: …" does. */
     static LogEntryLevel levelOfFailure(String line) {
         int end = CharScanner.lettersEnd(line, 0);
@@ -102,7 +166,15 @@ public final class MultilineDetector {
         if (named.compareTo(LogEntryLevel.WARN) >= 0) {
             return named;
         }
-        return isPanic(line) || line.startsWith("Traceback (") || namesException(line)
+        if (startsWithAny(line, FATAL_CRASHES)) {
+            return LogEntryLevel.FATAL;
+        }
+        return startsWithAny(line, CRASHES)
+                        || isPanic(line)
+                        || isOfRuby(line)
+                        || line.startsWith("** (")
+                        || line.startsWith("Traceback (")
+                        || namesException(line)
                 ? LogEntryLevel.ERROR
                 : LogEntryLevel.UNKNOWN;
     }
@@ -125,7 +197,8 @@ public final class MultilineDetector {
     }
 
     private boolean continuesTrace(String line) {
-        if (state == State.NONE && !awaitsMessage) {
+        if (!awaitsMessage
+                && (state == State.NONE || (state == State.PYTHON_ENDED && line.startsWith("Traceback (")))) {
             return false;
         }
         if (line.startsWith("Traceback (")) {
@@ -134,8 +207,12 @@ public final class MultilineDetector {
             state = State.GO_FRAMES;
         } else if (isIndented(line)) {
             state = state == State.FIRST_LINE ? State.CONTINUED : state;
+        } else if (state == State.PYTHON_ENDED && startsWithAny(line, SQL_DETAILS)) {
+            return true;
         } else if (awaitsMessage || isPartOfTrace(line)) {
-            state = state == State.GO_FRAMES ? state : State.CONTINUED;
+            state = state == State.GO_FRAMES
+                    ? state
+                    : state == State.PYTHON_FRAMES ? State.PYTHON_ENDED : State.CONTINUED;
         } else {
             return false;
         }
@@ -146,6 +223,10 @@ public final class MultilineDetector {
         if (CharScanner.isDigit(line.charAt(0))) {
             return false;
         }
+        // PHP and debuggers number their frames.
+        if (line.charAt(0) == '#' && CharScanner.isDigit(CharScanner.at(line, 1))) {
+            return state == State.CONTINUED;
+        }
         for (String each : CONTINUATIONS) {
             if (line.startsWith(each)) {
                 return true;
@@ -154,10 +235,10 @@ public final class MultilineDetector {
         return switch (state) {
             case FIRST_LINE -> isException(line);
             case PYTHON_FRAMES -> nameEnd(line) > 0;
-            case GO_FRAMES -> line.startsWith("created by ") || isCall(line);
+            case GO_FRAMES -> line.startsWith("created by ") || line.startsWith("exit status ") || isCall(line);
             // Node.js writes the properties of an error in braces.
-            case CONTINUED -> line.equals("}");
-            case NONE -> false;
+            case CONTINUED -> line.equals("}") || line.equals("]") || line.startsWith("\"}");
+            case NONE, PYTHON_ENDED -> false;
         };
     }
 

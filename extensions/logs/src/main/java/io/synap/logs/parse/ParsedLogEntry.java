@@ -28,6 +28,11 @@ public record ParsedLogEntry(
     /** The format of an entry in which nothing was recognized. */
     public static final String UNPARSED = "text";
 
+    /** Whether it has a time, or a level and a format, or continues another entry. */
+    public boolean isUnderstood() {
+        return continuation || timeNanos != 0 || (level != LogEntryLevel.UNKNOWN && !format.equals(UNPARSED));
+    }
+
     /** A line that is kept whole. */
     public static ParsedLogEntry unparsed(String text) {
         return new ParsedLogEntry(text, text, 0, LogEntryLevel.UNKNOWN, "", "", "", "", Map.of(), UNPARSED, 1, false);

@@ -3,6 +3,7 @@ package io.synap.logs.parse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ final class StructuredLogFields {
     /** pino, Bunyan and Python call the logger "name". In other logs that is a field like any other. */
     private @Nullable String name;
 
+    /** The fields for which the entry has no room. A format can still name them. */
+    private @Nullable Map<String, String> excess;
+
     /** Log4j's JsonLayout has it beside the seconds. */
     private int nanoOfSecond;
 
@@ -75,6 +79,10 @@ final class StructuredLogFields {
             } else if (key.equals("instant.nanoOfSecond") && isFraction(value)) {
                 nanoOfSecond = Integer.parseInt(value);
             } else {
+                if (others.fields().size() >= LogEntryBuilder.FIELDS_MAX) {
+                    excess = excess == null ? new HashMap<>() : excess;
+                    excess.put(key, value);
+                }
                 others.field(key, value);
             }
             return;
@@ -105,8 +113,70 @@ final class StructuredLogFields {
         return found[Role.MESSAGE.ordinal()];
     }
 
-    /** @param takesMessage false if the builder has its message */
-    void applyTo(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    /** The value of a field; null if the line lacks it. */
+    @Nullable
+    String get(String key) {
+        String value = others.fields().get(key);
+        if (value != null) {
+            return value;
+        }
+        if (KNOWN.containsKey(key)) {
+            for (Found each : found) {
+                if (each != null && each.known.name.equals(key)) {
+                    return each.value;
+                }
+            }
+        }
+        return key.equals("name") ? name : excess == null ? null : excess.get(key);
+    }
+
+    boolean hasAll(List<String> keys) {
+        for (int i = 0; i < keys.size(); i++) {
+            if (get(keys.get(i)) == null) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Returns whether the fields have a message.
+     *
+     * @param takesMessage false if the builder has its message
+     * @param searchesMessage whether a field with an unknown name can be the message
+     */
+    boolean applyTo(
+            LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage, boolean searchesMessage) {
+        boolean isLine = entryBuilder.isLine();
+        applyKnown(entryBuilder, times, takesMessage);
+        if (!takesMessage) {
+            return false;
+        }
+        LogFormat format = entryBuilder.ownFormats.find(this);
+        if (format == null && wraps()) {
+            return true;
+        }
+        entryBuilder.isOneLine |= isLine;
+        format = format == null ? LogFormatTable.FORMATS.find(this) : format;
+        boolean hasMessage = hasMessage();
+        if (format != null) {
+            LogFormatValues values = new LogFormatValues(format, entryBuilder, times);
+            format.read(this, values);
+            values.complete();
+            hasMessage |= values.hasMessage();
+            if (!format.isBuiltIn) {
+                entryBuilder.isDefined = true;
+                entryBuilder.format(format.name);
+            }
+        }
+        boolean needsMessage = !hasMessage && searchesMessage;
+        if (needsMessage || entryBuilder.timeNanos == 0 || entryBuilder.level == LogEntryLevel.UNKNOWN) {
+            hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
+        }
+        return hasMessage;
+    }
+
+    private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         entryBuilder.takeFields(others);
         // Values such as "level=3 time=1772359200" in the message of another format are not about the entry.
         boolean isData = !entryBuilder.isLine() && !(takesMessage && hasMessage());
@@ -144,9 +214,17 @@ final class StructuredLogFields {
                 && Math.abs(line.getBytes(UTF_8).length - SPLIT_BYTES) <= 16;
     }
 
+    /** The date and the offset of a time of day can be fields of their own. */
+    private String withDate(String clock) {
+        String date = others.field("date") + others.field("Date");
+        String offset = others.field("tz");
+        return date.isEmpty()
+                ? clock
+                : date + " " + clock + (offset.startsWith("+") || offset.startsWith("-") ? offset : "");
+    }
+
     /** False if the value does not suit its role. */
-    private static boolean applyField(
-            Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+    private boolean applyField(Found field, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         String value = field.value;
         switch (field.known.role) {
             case MESSAGE -> {
@@ -159,13 +237,19 @@ final class StructuredLogFields {
                 return takesMessage;
             }
             case TIME -> {
-                long nanos = times.parse(value);
+                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : value);
                 entryBuilder.time(nanos, times.isExact());
                 return nanos != 0;
             }
             case LEVEL -> {
                 LogEntryLevel level = LogEntryLevel.of(value);
                 entryBuilder.level(level);
+                if (field.known.name.equals("PRIORITY")
+                        && value.length() == 1
+                        && value.charAt(0) >= '0'
+                        && value.charAt(0) <= '7') {
+                    entryBuilder.syslogSeverity(value.charAt(0) - '0');
+                }
                 return level != LogEntryLevel.UNKNOWN;
             }
             case LOGGER -> entryBuilder.logger = value;

@@ -1,7 +1,6 @@
 package io.synap.logs.parse;
 
 import java.time.LocalDate;
-import java.time.LocalDateTime;
 import java.time.Month;
 import java.time.Year;
 import java.time.ZoneId;
@@ -37,26 +36,23 @@ public final class TimestampParser {
         WEEKDAY
     }
 
-    private static final int NONE = Integer.MIN_VALUE;
+    /** Java writes it before AM and PM. */
+    static final char NARROW_BLANK = '\u202F';
+
+    private static final String[] GAPS = {"::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "};
+    private static final int NONE = TimeZoneOffsets.NONE;
     private static final int WEEKDAYS = 12;
-    private static final long NANOS = 1_000_000_000;
     private static final int DAY_SECONDS = 86_400;
     private static final int QUARTER_SECONDS = 900;
     /** A time without a year can be so far ahead, because of a wrong zone or clock. */
     private static final int AHEAD_SECONDS = 2 * DAY_SECONDS;
-    /** 2262-01-01; nanoseconds overflow in April of that year. */
-    private static final long SECONDS_END = 9_214_646_400L;
-
-    /** CST and IST each name several zones, so they have no offset. */
-    private static final KeywordSet ZONE_NAMES =
-            new KeywordSet("cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest mesz eet sast, eest msk,"
-                    + " hkt sgt awst, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst pdt, pst akdt,"
-                    + " akst, hst");
-
-    private static final int[] ZONE_HOURS = {NONE, 0, 1, 2, 3, 8, 9, 10, 11, 12, 13, -3, -4, -5, -6, -7, -8, -9, -10};
 
     private String text = "";
     private int next;
+    /** The start and the result of the last scan, which many formats repeat; -1 if its parts are gone. */
+    private int scannedFrom = -1;
+
+    private int scannedEnd;
     /** The value of the digits that were read last. */
     private int number;
 
@@ -99,12 +95,13 @@ public final class TimestampParser {
 
     /** Lets go of the last line. */
     void clear() {
-        text = "";
+        start("", 0);
     }
 
     long parse(String value) {
-        long epoch = epoch(value, 0, value.length());
+        long epoch = EpochTime.nanos(value);
         if (epoch != 0) {
+            start(value, 0);
             year = 1970;
             offsetSeconds = 0;
             return epoch;
@@ -118,36 +115,23 @@ public final class TimestampParser {
         return date() && next == value.length() && year != NONE && isValidDate() ? nanos() : 0;
     }
 
-    /** The time of a number with 9 to 19 digits, and perhaps a fraction or an exponent. Its size tells its unit. */
-    static long epoch(String value, int from, int to) {
-        int point = Math.min(to, CharScanner.digitsEnd(value, from));
-        int digits = point - from;
-        int end = point < to && value.charAt(point) == '.' ? CharScanner.digitsEnd(value, point + 1) : point;
-        if (digits == 1 && to - end >= 2 && to - end <= 4 && (value.charAt(end) | 0x20) == 'e') {
-            int exponent = end + (value.charAt(end + 1) == '+' ? 2 : 1);
-            digits += exponent < to && CharScanner.digitsEnd(value, exponent) == to
-                    ? Integer.parseInt(value, exponent, to, 10)
-                    : 0;
-        } else if (end != to) {
-            return 0;
+    /** The end of the time that starts at this index; -1 if none does. It has hours and minutes at least. */
+    @SuppressWarnings({"ReferenceEquality", "StringEquality"}) // Comparing the characters costs as much as the scan.
+    int scan(String line, int from) {
+        if (line != text || from != scannedFrom) {
+            scannedEnd = read(line, from);
+            scannedFrom = from;
         }
-        if (digits < 9 || digits > 19 || digits % 3 == 2) {
-            return 0;
-        }
-        int wanted = digits % 3 == 0 ? 18 : 19;
-        long result = 0;
-        for (int i = from; wanted > 0; i++) {
-            if (i != point) {
-                result = result * 10 + (i < end ? value.charAt(i) - '0' : 0);
-                wanted--;
-            }
-        }
-        // Nineteen digits that overflow are negative.
-        return result > 0 && result / NANOS < SECONDS_END ? result : 0;
+        return scannedEnd;
     }
 
-    /** The end of the time that starts at this index; -1 if none does. It has hours and minutes at least. */
-    int scan(String line, int from) {
+    /** Whether a time is in the last ten years, or the next one. */
+    boolean isRecent(long timeNanos) {
+        long days = (nowSeconds - timeNanos / EpochTime.NANOS) / DAY_SECONDS;
+        return days > -366 && days < 3_660;
+    }
+
+    private int read(String line, int from) {
         start(line, from);
         boolean hasDate = date();
         if (!hasDate) {
@@ -157,12 +141,29 @@ public final class TimestampParser {
             return -1;
         }
         zone();
-        if (year == NONE && shape == Shape.WEEKDAY) {
-            int end = next;
-            year = skip(' ') && digits() == 4 && number >= 1970 ? number : NONE;
+        int end = next;
+        if (year == NONE && (shape == Shape.WEEKDAY || shape == Shape.MONTH_FIRST)) {
+            boolean isYear = skip(' ') && digits() == 4 && number >= 1970;
+            if (isYear
+                    && (shape == Shape.WEEKDAY
+                            || (peek() != ':' && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS)))) {
+                year = number;
+                zone();
+            }
             next = year == NONE ? end : next;
+        } else if (!hasDate
+                && !(skip(' ')
+                        && CharScanner.digitsEnd(text, next) <= next + 4
+                        && date()
+                        && year != NONE
+                        && shape != Shape.SHORT_YEAR
+                        && isValidDate()
+                        && !CharScanner.isAlphanumeric(peek()))) {
+            next = end;
+            year = NONE;
+            shape = Shape.NO_DATE;
         }
-        return CharScanner.isDigit(peek()) || CharScanner.isLetter(peek()) ? -1 : next;
+        return CharScanner.isAlphanumeric(peek()) || (hasDate && !isValidDate()) ? -1 : next;
     }
 
     boolean isDayFirst() {
@@ -203,7 +204,7 @@ public final class TimestampParser {
                 }
             }
         }
-        return seconds < 0 || seconds >= SECONDS_END ? 0 : seconds * NANOS + nanos;
+        return seconds < 0 || seconds >= EpochTime.SECONDS_END ? 0 : seconds * EpochTime.NANOS + nanos;
     }
 
     private long seconds(long epochDay) {
@@ -213,20 +214,14 @@ public final class TimestampParser {
         }
         if (local / QUARTER_SECONDS != cachedQuarter) {
             cachedQuarter = local / QUARTER_SECONDS;
-            cachedOffsetSeconds = offsetOf(zone, local);
+            cachedOffsetSeconds = TimeZoneOffsets.offsetOf(zone, local);
         }
         return local - cachedOffsetSeconds;
     }
 
-    /** The console replaces this method by the time zones of the browser. */
-    private static int offsetOf(ZoneId zone, long localSeconds) {
-        return zone.getRules()
-                .getOffset(LocalDateTime.ofEpochSecond(localSeconds, 0, ZoneOffset.UTC))
-                .getTotalSeconds();
-    }
-
     private void start(String line, int from) {
         text = line;
+        scannedFrom = -1;
         next = from;
         shape = Shape.NO_DATE;
         year = NONE;
@@ -259,7 +254,8 @@ public final class TimestampParser {
     private boolean dateAfterMonth(int named) {
         shape = Shape.MONTH_FIRST;
         month = named;
-        if (!skip(' ') && !skip('-')) {
+        skip('.');
+        if (!skip(' ') && !skip('-') && !skip('/')) {
             return false;
         }
         skip(' ');
@@ -267,7 +263,7 @@ public final class TimestampParser {
         day = number;
         int end = next;
         skip(',');
-        year = (skip(' ') || skip('-')) && digits() == 4 ? number : NONE;
+        year = (skip(' ') || skip('-') || skip('/')) && digits() == 4 ? number : NONE;
         next = year == NONE ? end : next;
         return count == 1 || count == 2;
     }
@@ -276,7 +272,12 @@ public final class TimestampParser {
         int count = digits();
         int first = number;
         char mark = peek();
-        if (count == 6 || count == 8 || (count == 4 && mark == ' ')) {
+        if (count == 14 && first / 10_000_000 == 20) {
+            next -= 6;
+            count = 8;
+            first /= 10;
+        }
+        if (count == 6 || count == 8 || (count == 4 && mark == ' ' && first < 1970)) {
             shape = count == 4 ? Shape.NO_YEAR : Shape.COMPACT;
             return set(
                     count == 4 ? NONE : count == 6 ? century(first / 10_000) : first / 10_000,
@@ -290,6 +291,7 @@ public final class TimestampParser {
         boolean isNamed = !CharScanner.isDigit(peek());
         int second = isNamed ? name() + 1 : mark != ' ' && digits() <= 2 ? number : 0;
         int end = next;
+        next += count == 4 && text.startsWith("  ", next) ? 1 : 0;
         int lastCount = skip(mark) ? digits() : 0;
         if (count == 4) {
             shape = mark == '/' ? Shape.SLASHES : peek() == 'T' ? Shape.ISO_WITH_T : Shape.ISO;
@@ -345,15 +347,17 @@ public final class TimestampParser {
 
     /** Skips what stands between the date and the hour. */
     private boolean gap() {
-        if (skip('T') || skip(':') || skip('-') || skip('_')) {
-            return true;
+        if (CharScanner.isDigit(CharScanner.at(text, next + 1))) {
+            return CharScanner.isDigit(peek())
+                    || (year == NONE ? " T:-_" : " T:-_\t,;|/.@").indexOf(text.charAt(next++)) >= 0;
         }
-        skip(',');
-        boolean found = skip(' ');
-        if (!skip(' ') && text.startsWith("- ", next)) {
-            next += 2;
+        for (String each : GAPS) {
+            if (text.startsWith(each, next)) {
+                next += each.length();
+                return true;
+            }
         }
-        return found;
+        return false;
     }
 
     private boolean clock() {
@@ -374,9 +378,11 @@ public final class TimestampParser {
             return false;
         }
         fraction();
-        int half = next + (peek() == ' ' ? 1 : 0);
-        boolean isAfternoon = text.startsWith("PM", half);
-        if ((isAfternoon || text.startsWith("AM", half))
+        int half = next + (peek() == ' ' || peek() == NARROW_BLANK ? 1 : 0);
+        boolean isAfternoon = (CharScanner.at(text, half) | 0x20) == 'p';
+        if ((isAfternoon || (CharScanner.at(text, half) | 0x20) == 'a')
+                && (CharScanner.at(text, half + 1) | 0x20) == 'm'
+                && "0123456789-".indexOf(CharScanner.at(text, half + 2)) < 0
                 && hour <= 12
                 && CharScanner.lettersEnd(text, half) == half + 2) {
             hour = hour % 12 + (isAfternoon ? 12 : 0);
@@ -406,31 +412,41 @@ public final class TimestampParser {
         int start = next;
         if (CharScanner.isUpper(peek())) {
             next = CharScanner.lettersEnd(text, start);
-            int name = CharScanner.isUpper(text.charAt(next - 1)) ? ZONE_NAMES.group(text, start, next) : -1;
+            int name = CharScanner.isUpper(text.charAt(next - 1)) ? TimeZoneOffsets.NAMES.group(text, start, next) : -1;
             if (name < 0 || (isApart && next - start == 1) || CharScanner.isDigit(peek())) {
-                next = end;
+                next = region(start) ? next : end;
                 return;
             }
-            offsetSeconds = ZONE_HOURS[name] == NONE ? NONE : ZONE_HOURS[name] * 3600;
+            offsetSeconds = TimeZoneOffsets.ofName(name);
             end = next;
         }
         boolean isShortAllowed = !isApart || next > start;
         int sign = skip('+') ? 1 : skip('-') ? -1 : 0;
         int count = sign == 0 ? 0 : digits();
-        int hours = count == 4 ? number / 100 : number;
-        int minutes = count == 4 ? number % 100 : count == 2 && skip(':') ? twoDigits() : 0;
-        boolean isOffset = count == 4 || count == 2 || (count == 1 && isShortAllowed);
+        // Db2 writes the offset in minutes.
+        int hours = count == 4 ? number / 100 : count == 3 ? number / 60 : number;
+        int minutes = count == 4 ? number % 100 : count == 3 ? number % 60 : count == 2 && skip(':') ? twoDigits() : 0;
+        boolean isOffset = count == 4 || count == 2 || ((count == 1 || count == 3) && isShortAllowed);
         if (isOffset && hours <= 14 && minutes >= 0 && minutes < 60 && minutes % 15 == 0) {
             offsetSeconds = sign * (hours * 3600 + minutes * 60);
             // Go writes the name after the offset.
             int nameEnd = peek() == ' ' ? CharScanner.lettersEnd(text, next + 1) : next;
             end = nameEnd - next > 3
                             && CharScanner.isUpper(text.charAt(nameEnd - 1))
-                            && ZONE_NAMES.contains(text, next + 1, nameEnd)
+                            && TimeZoneOffsets.NAMES.contains(text, next + 1, nameEnd)
                     ? nameEnd
                     : next;
         }
         next = end;
+    }
+
+    private boolean region(int start) {
+        next = peek() == '/' && year != NONE && isValidDate() ? TimeZoneOffsets.regionEnd(text, start) : start;
+        if (next > start) {
+            long local = LocalDate.of(year, month, day).toEpochDay() * DAY_SECONDS + secondOfDay;
+            offsetSeconds = TimeZoneOffsets.ofRegion(text.substring(start, next), local);
+        }
+        return next > start && offsetSeconds != NONE;
     }
 
     /** The index of the month, {@link #WEEKDAYS}, or -1. */

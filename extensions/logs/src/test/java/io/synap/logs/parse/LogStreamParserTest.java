@@ -24,6 +24,8 @@ class LogStreamParserTest {
 
     /** Each line, and below it: format, time of day in UTC, level, logger, thread, message, fields. */
     private static final List<String> EXAMPLES = """
+        disk is full
+        text||unknown|||disk is full|{}
         {"level":30,"time":1772359200123,"name":"shop","req":{"id":1,"tags":[1,{"b":"]"}],"no":null},"msg":"pino"}
         json|10:00:00.123|info|shop||pino|{req.id=1, req.tags=[1,{"b":"]"}]}
         {"level":"warn","ts":1.7723592001234e+09,"logger":"cart","msg":"zap \\u00fc\\"","name":"ann"}
@@ -47,7 +49,7 @@ class LogStreamParserTest {
         time="2026-03-01T10:00:00Z" level=warning msg="logrus \\"x\\"" a=1
         logfmt|10:00:00|warn|||logrus "x"|{a=1}
         method=GET status=200
-        logfmt||unknown|||method=GET status=200|{method=GET, status=200}
+        logfmt||info|||method=GET status=200|{method=GET, status=200}
         <34>Mar  1 11:00:00 gate su: refused
         syslog|10:00:00|fatal|su||refused|{facility=auth, host=gate, app=su}
         <15>Mar  1 11:00:00 cron[12]: no host
@@ -98,8 +100,6 @@ class LogStreamParserTest {
         jetty|10:00:00.123|debug|oejs.Server|qtp1-7|handled: a|{}
         2026-03-01 11:00:00.123:INFO :oejs.Server:main: Started
         jetty|10:00:00.123|info|oejs.Server|main|Started|{}
-        disk is full
-        text||unknown|||disk is full|{}
         """.lines().toList();
 
     static List<ParsedLogEntry> parse(LogStreamParser parser, List<String> lines) {
@@ -414,7 +414,8 @@ class LogStreamParserTest {
         long seed = Long.getLong("synap.seed", System.nanoTime());
 
         Random random = new Random(seed);
-        List<String> examples = everySecond(0);
+        List<String> examples = Stream.concat(everySecond(0).stream(), LogFormatTableTest.sampleLines())
+                .toList();
         String marks = " \t\n[]{}()<>\"\\:=-|.,#@/0129TZ\0\033\uD83D";
         for (int round = 0; round < Integer.getInteger("synap.rounds", 300); round++) {
             List<String> lines =

@@ -1,0 +1,45 @@
+package io.synap.logs.parse;
+
+/**
+ * Parses logs that name their columns in a {@code #Fields} directive: the W3C format of IIS and CloudFront, and that of Zeek.
+ * Confined to one thread.
+ */
+final class ColumnDirectiveParser {
+    private static final int DIRECTIVE_CHARS_MAX = 2_048;
+    private static final int NAME_BYTES = 64;
+
+    private String[] names = {};
+
+    /** Whether the line is a row of the last directive; if not, the builder is unchanged. */
+    boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+        if (line.startsWith("#")) {
+            if ((line.startsWith("#Fields: ") || line.startsWith("#fields\t"))
+                    && line.length() <= DIRECTIVE_CHARS_MAX) {
+                names = split(line.substring("#Fields:".length()).strip(), LogEntryBuilder.FIELDS_MAX);
+            }
+            return false;
+        }
+        String[] values = names.length < 2 ? names : split(line, names.length + 1);
+        if (names.length < 2 || values.length != names.length) {
+            return false;
+        }
+        StructuredLogFields fields = new StructuredLogFields();
+        for (int i = 0; i < names.length; i++) {
+            if (!values[i].equals("-")) {
+                // The W3C format has its times in UTC.
+                fields.add(names[i], names[i].equals("time") ? values[i] + "Z" : values[i], true);
+            }
+        }
+        fields.applyTo(entryBuilder, times, true, true);
+        entryBuilder.format("w3c");
+        return true;
+    }
+
+    private static String[] split(String line, int limit) {
+        return line.split(line.indexOf('\t') >= 0 ? "\t" : " ", limit);
+    }
+
+    long bytes() {
+        return (long) NAME_BYTES * names.length;
+    }
+}

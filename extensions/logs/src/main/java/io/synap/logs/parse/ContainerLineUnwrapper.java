@@ -1,0 +1,117 @@
+package io.synap.logs.parse;
+
+/** Removes what CRI, {@code docker compose logs} and {@code kubectl logs} write before a program's line. Confined to one thread. */
+final class ContainerLineUnwrapper {
+    private static final int NAME_CHARS_MAX = 128;
+    /** The option --timestamps always writes nine decimal places. */
+    private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789Z".length();
+
+    private final TimestampParser times;
+    /** Whether a line has proved that the stream has such prefixes. */
+    private boolean hasNames;
+
+    private boolean hasTimestamps;
+
+    ContainerLineUnwrapper(TimestampParser times) {
+        this.times = times;
+    }
+
+    void unwrap(LogEntryBuilder entryBuilder) {
+        char first = CharScanner.at(entryBuilder.message, 0);
+        if (first >= 'a' && first <= 'z') {
+            compose(entryBuilder);
+        } else if (entryBuilder.message.startsWith("[pod/")) {
+            kubectl(entryBuilder);
+        }
+        if (CharScanner.at(entryBuilder.message, 10) == 'T' && !cri(entryBuilder)) {
+            timestamp(entryBuilder);
+        }
+    }
+
+    /** {@code web-1  | line} */
+    private void compose(LogEntryBuilder entryBuilder) {
+        String line = entryBuilder.message;
+        int end = 0;
+        while (CharScanner.isAlphanumeric(CharScanner.at(line, end))
+                || "-_.@".indexOf(CharScanner.at(line, end)) >= 0) {
+            end++;
+        }
+        int bar = CharScanner.blanksEnd(line, end);
+        if (bar == end
+                || end > NAME_CHARS_MAX
+                || CharScanner.at(line, bar) != '|'
+                || CharScanner.at(line, bar + 1) > ' ') {
+            return;
+        }
+        int replica = end;
+        while (CharScanner.isDigit(line.charAt(replica - 1))) {
+            replica--;
+        }
+        boolean hasReplica = replica < end && !CharScanner.isLetter(line.charAt(replica - 1));
+        if ((hasReplica || hasNames || bar - end > 1) && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
+            hasNames = true;
+            // Swarm writes service.1.task@node.
+            int dot = line.indexOf('@', 0, end) < 0 ? -1 : line.indexOf('.', 0, end);
+            String service = line.substring(0, dot > 0 ? dot : hasReplica ? replica - 1 : end);
+            name("compose", service, line.substring(0, end), bar + 2, entryBuilder);
+        }
+    }
+
+    /** {@code [pod/web-5d/nginx] line} */
+    private static void kubectl(LogEntryBuilder entryBuilder) {
+        String line = entryBuilder.message;
+        int close = CharScanner.wordEnd(line, 0) - 1;
+        if (line.charAt(close) == ']' && close <= NAME_CHARS_MAX) {
+            String service = line.substring(line.lastIndexOf('/', close) + 1, close);
+            name("kubectl", service, line.substring("[pod/".length(), close), close + 2, entryBuilder);
+        }
+    }
+
+    private static void name(String format, String service, String container, int end, LogEntryBuilder entryBuilder) {
+        entryBuilder.container = container;
+        entryBuilder.field("service", service);
+        entryBuilder.field("container", container);
+        cut(format, end, entryBuilder);
+    }
+
+    private static void cut(String format, int end, LogEntryBuilder entryBuilder) {
+        entryBuilder.wrapper(format);
+        entryBuilder.message = entryBuilder.message.substring(Math.min(entryBuilder.message.length(), end));
+    }
+
+    /** {@code 2026-03-01T10:00:00.123456789Z stdout F line} */
+    private boolean cri(LogEntryBuilder entryBuilder) {
+        String line = entryBuilder.message;
+        int blank = line.indexOf(' ');
+        boolean isCri = blank > 0 && (line.startsWith("stdout ", blank + 1) || line.startsWith("stderr ", blank + 1));
+        char tag = isCri ? CharScanner.at(line, blank + 8) : 0;
+        if ((tag != 'F' && tag != 'P') || CharScanner.at(line, blank + 9) > ' ' || times.scan(line, 0) != blank) {
+            return false;
+        }
+        entryBuilder.time(times.nanos(), times.isExact());
+        entryBuilder.field("stream", line.substring(blank + 1, blank + 7));
+        entryBuilder.isPartial = tag == 'P';
+        cut("cri", blank + 10, entryBuilder);
+        return true;
+    }
+
+    /** A program can write such a time itself, so only a second header or a stack frame after it proves the option. */
+    private void timestamp(LogEntryBuilder entryBuilder) {
+        String line = entryBuilder.message;
+        if (CharScanner.at(line, TIMESTAMP_CHARS - 1) != 'Z' || CharScanner.at(line, TIMESTAMP_CHARS) > ' ') {
+            return;
+        }
+        int start = TIMESTAMP_CHARS + 1;
+        hasTimestamps = hasTimestamps
+                || entryBuilder.isWrapped
+                || line.startsWith("\t", start)
+                || line.startsWith("    ", start)
+                || line.startsWith("Traceback (", start)
+                || (start < line.length()
+                        && LogPrefixLearner.showsTime(line.substring(start, Math.min(line.length(), start + 48))));
+        if (hasTimestamps && times.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
+            entryBuilder.time(times.nanos(), true);
+            cut("docker", start, entryBuilder);
+        }
+    }
+}

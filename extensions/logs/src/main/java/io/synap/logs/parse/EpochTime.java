@@ -1,0 +1,56 @@
+package io.synap.logs.parse;
+
+/** Parses seconds, milliseconds, microseconds and nanoseconds since 1970. */
+final class EpochTime {
+    static final long NANOS = 1_000_000_000;
+    /** 2262-01-01; nanoseconds overflow in April of that year. */
+    static final long SECONDS_END = 9_214_646_400L;
+
+    private EpochTime() {}
+
+    /** The end of a number at this index that is a time between 2001 and 2065; -1 if there is none. */
+    static int end(String line, int from) {
+        int digits = CharScanner.digitsEnd(line, from) - from;
+        boolean isTime = digits >= 10
+                && digits <= 19
+                && digits % 3 == 1
+                && (line.charAt(from) == '1' || line.charAt(from) == '2');
+        return isTime ? CharScanner.decimalEnd(line, from) : -1;
+    }
+
+    /** The time of a text that is a number, also in the /Date(…)/ of .NET; else 0. */
+    static long nanos(String value) {
+        int start = "/Date(".length();
+        return value.startsWith("/Date(")
+                ? nanos(value, start, CharScanner.digitsEnd(value, start))
+                : nanos(value, 0, value.length());
+    }
+
+    /** The time of a number with 9 to 19 digits, and perhaps a fraction or an exponent. Its size tells its unit. */
+    static long nanos(String value, int from, int to) {
+        int point = Math.min(to, CharScanner.digitsEnd(value, from));
+        int digits = point - from;
+        int end = point < to && value.charAt(point) == '.' ? CharScanner.digitsEnd(value, point + 1) : point;
+        if (digits == 1 && to - end >= 2 && to - end <= 4 && (value.charAt(end) | 0x20) == 'e') {
+            int exponent = end + (value.charAt(end + 1) == '+' ? 2 : 1);
+            digits += exponent < to && CharScanner.digitsEnd(value, exponent) == to
+                    ? Integer.parseInt(value, exponent, to, 10)
+                    : 0;
+        } else if (end != to) {
+            return 0;
+        }
+        if (digits < 9 || digits > 19 || digits % 3 == 2) {
+            return 0;
+        }
+        int wanted = digits % 3 == 0 ? 18 : 19;
+        long result = 0;
+        for (int i = from; wanted > 0; i++) {
+            if (i != point) {
+                result = result * 10 + (i < end ? value.charAt(i) - '0' : 0);
+                wanted--;
+            }
+        }
+        // Nineteen digits that overflow are negative.
+        return result > 0 && result / NANOS < SECONDS_END ? result : 0;
+    }
+}

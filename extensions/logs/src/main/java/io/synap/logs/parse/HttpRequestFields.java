@@ -1,0 +1,133 @@
+package io.synap.logs.parse;
+
+/** Gives the method, the path, the status and the duration of an HTTP request the same names in all formats. */
+final class HttpRequestFields {
+    private static final KeywordSet METHODS = new KeywordSet("get post put delete head options patch connect propfind");
+    private static final KeywordSet BEFORE_STATUS =
+            new KeywordSet("status code responded returned completed with http info warn warning error");
+    private static final KeywordSet UNITS = new KeywordSet("ms us s msec msecs millis bytes b kb rows items");
+    private static final int SLASHES_MAX = 8;
+    private static final int STATUS_DISTANCE_MAX = 64;
+    private static final int NUMBER_CHARS_MAX = 24;
+    private static final String SEPARATORS = " \t\"'|,;[]()";
+
+    private HttpRequestFields() {}
+
+    /** A proxy writes 0 or -1 if there was no response. */
+    static LogEntryLevel level(String status) {
+        if (status.length() != 3 || CharScanner.digitsEnd(status, 0) != 3 || status.charAt(0) == '0') {
+            return status.startsWith("0") || status.equals("-1") ? LogEntryLevel.WARN : LogEntryLevel.UNKNOWN;
+        }
+        char first = status.charAt(0);
+        return first == '5' ? LogEntryLevel.ERROR : first == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
+    }
+
+    /** As the Common Log Format has it. */
+    static String message(LogEntryBuilder entryBuilder) {
+        String request =
+                entryBuilder.field("method") + " " + entryBuilder.field("path") + " " + entryBuilder.field("protocol");
+        return "\"" + request.strip() + "\" " + entryBuilder.field("status");
+    }
+
+    /** Whether the text starts with a method. */
+    static boolean startsWithMethod(String text) {
+        return CharScanner.isUpper(CharScanner.at(text, 1)) && METHODS.contains(text, 0, CharScanner.wordEnd(text, 0));
+    }
+
+    static void requestLine(String line, int from, int to, LogEntryBuilder entryBuilder) {
+        int first = line.indexOf(' ', from, to);
+        if (first < 0) {
+            entryBuilder.fieldIfAny("request", line.substring(from, to));
+            return;
+        }
+        int last = line.lastIndexOf(' ', to - 1);
+        entryBuilder.field("method", line.substring(from, first));
+        entryBuilder.field("path", line.substring(first + 1, last > first ? last : to));
+        entryBuilder.fieldIfAny("protocol", last > first ? line.substring(last + 1, to) : "");
+    }
+
+    /** @param unit of a number that has none */
+    static void duration(String value, String unit, LogEntryBuilder entryBuilder) {
+        int end = CharScanner.decimalEnd(value, 0);
+        double microsEach =
+                switch (end == value.length() ? unit : value.substring(end).strip()) {
+                    case "s" -> 1e6;
+                    case "ms" -> 1e3;
+                    case "us", "µs", "μs" -> 1;
+                    case "ns" -> 1e-3;
+                    default -> 0;
+                };
+        if (end > 0 && end <= NUMBER_CHARS_MAX && microsEach > 0) {
+            long micros = Math.round(Double.parseDouble(value.substring(0, end)) * microsEach);
+            String fraction = micros % 1000 == 0
+                    ? ""
+                    : "." + Long.toString(1000 + micros % 1000).substring(1);
+            entryBuilder.field("duration_ms", micros / 1000 + fraction);
+        }
+    }
+
+    /** Finds a method with a path, and a status near them, in a line of any layout. Returns the level of that status. */
+    static LogEntryLevel find(String line, LogEntryBuilder entryBuilder) {
+        int slash = line.indexOf('/');
+        for (int i = 0; i < SLASHES_MAX && slash >= 0; i++, slash = line.indexOf('/', slash + 1)) {
+            int path = slash - (line.startsWith("http:", slash - 5) ? 5 : line.startsWith("https:", slash - 6) ? 6 : 0);
+            int methodEnd = path;
+            while (methodEnd > 0 && isSeparator(line, methodEnd - 1)) {
+                methodEnd--;
+            }
+            int method = methodEnd;
+            while (method > 0 && CharScanner.isUpper(line.charAt(method - 1))) {
+                method--;
+            }
+            if (methodEnd < path && METHODS.contains(line, method, methodEnd)) {
+                int pathEnd = path;
+                while (CharScanner.at(line, pathEnd) > ' '
+                        && line.charAt(pathEnd) != '"'
+                        && line.charAt(pathEnd) != line.charAt(path - 1)) {
+                    pathEnd++;
+                }
+                String status = status(line, pathEnd, Math.min(line.length(), pathEnd + STATUS_DISTANCE_MAX));
+                status = status.isEmpty() ? status(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
+                if (!status.isEmpty()) {
+                    entryBuilder.field("method", line.substring(method, methodEnd));
+                    entryBuilder.field("path", line.substring(path, pathEnd));
+                    entryBuilder.field("status", status);
+                }
+                return level(status);
+            }
+        }
+        return LogEntryLevel.UNKNOWN;
+    }
+
+    /** The first number that can be a status. One after a word, as in "took 500", or before a unit is none. */
+    private static String status(String line, int from, int to) {
+        for (int at = from; at < to; at++) {
+            char first = line.charAt(at);
+            if (first < '1' || first > '5' || CharScanner.digitsEnd(line, at) != at + 3 || !isSeparator(line, at + 3)) {
+                continue;
+            }
+            int code = Integer.parseInt(line, at, at + 3, 10);
+            boolean isAssigned = code % 100 <= (first == '4' ? 31 : 11) || code == 444 || code == 451 || code == 499;
+            int wordEnd = at > 1 && line.charAt(at - 2) == ':' ? at - 2 : Math.max(0, at - 1);
+            int word = wordEnd;
+            while (word > from && CharScanner.isLetter(line.charAt(word - 1))) {
+                word--;
+            }
+            boolean isAfterWord =
+                    word < wordEnd && isSeparator(line, word - 1) && " =:".indexOf(line.charAt(wordEnd)) >= 0;
+            boolean isFraction = at > 3 && line.charAt(at - 1) == ',' && line.charAt(at - 4) == ':';
+            if (isAssigned
+                    && !isFraction
+                    && (isAfterWord ? BEFORE_STATUS.contains(line, word, wordEnd) : isSeparator(line, at - 1))
+                    && !line.startsWith("]:", at + 3)
+                    && !UNITS.contains(line, at + 4, CharScanner.lettersEnd(line, at + 4))) {
+                return line.substring(at, at + 3);
+            }
+        }
+        return "";
+    }
+
+    private static boolean isSeparator(String line, int index) {
+        return index < 0 || index >= line.length() || SEPARATORS.indexOf(line.charAt(index)) >= 0;
+    }
+}

@@ -1,0 +1,223 @@
+package io.synap.logs.parse;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A compiled pattern of a line: text, {@code %{name:type}}, {@code %(a%|b%)} and {@code %(a%)?}. It is a graph without cycles, so
+ * its length bounds the depth of a match. Not changed after its construction; thread-safe.
+ */
+final class LinePattern {
+    static final int CHARS_MAX = 2_048;
+    /** Tables by character have one slot for all that are not ASCII. The end of the line is 0. */
+    static final int SLOTS = 129;
+
+    private static final int DEPTH_MAX = 8;
+
+    enum NodeType {
+        ANY,
+        WORD,
+        INT,
+        NUMBER,
+        UPPER,
+        CLASS,
+        CHAR,
+        QUOTED,
+        CSV,
+        TIME,
+        LEVEL,
+        PAIRS,
+        /** The rest of the line, which the pattern then goes on to match. */
+        AHEAD,
+        // A pattern cannot name the types from here on.
+        ONE_OF,
+        TEXT,
+        BLANKS,
+        BRANCH,
+        END
+    }
+
+    static final class Node {
+        final NodeType type;
+        /** The literal text, or the name of the capture. */
+        final String text;
+        /** The characters with which a match from here on can start. */
+        final boolean[] first = new boolean[SLOTS];
+
+        String[] words = {};
+        Node[] branches = {};
+        Node next = this;
+
+        private final List<List<Node>> options = new ArrayList<>();
+
+        Node(NodeType type, String text) {
+            this.type = type;
+            this.text = text;
+        }
+    }
+
+    final Node start;
+    /** The longest text that every matching line contains. */
+    final String required;
+
+    private final String source;
+    private int at;
+
+    /** @throws IllegalArgumentException if it is malformed */
+    LinePattern(String source) {
+        this.source = source;
+        List<Node> nodes = sequence(0);
+        if (at < source.length()) {
+            throw malformed("%( is missing");
+        }
+        String longest = "";
+        for (Node each : nodes) {
+            longest = each.type == NodeType.TEXT && each.text.length() > longest.length() ? each.text : longest;
+        }
+        required = longest;
+        Node end = new Node(NodeType.END, "");
+        Arrays.fill(end.first, 0, ' ' + 1, true);
+        start = link(nodes, end);
+    }
+
+    static int slot(String line, int index) {
+        return Math.min(CharScanner.at(line, index), SLOTS - 1);
+    }
+
+    private IllegalArgumentException malformed(String reason) {
+        return new IllegalArgumentException(reason + " at character " + (at + 1) + " of the pattern");
+    }
+
+    private List<Node> sequence(int depth) {
+        List<Node> nodes = new ArrayList<>();
+        while (at < source.length() && !source.startsWith("%|", at) && !source.startsWith("%)", at)) {
+            if (source.startsWith("%{", at)) {
+                nodes.add(capture());
+            } else if (skip("%(")) {
+                nodes.add(group(depth + 1));
+            } else if (!source.startsWith("  ", at) && skip(" ")) {
+                nodes.add(new Node(NodeType.BLANKS, ""));
+            } else {
+                nodes.add(literal());
+            }
+        }
+        return nodes;
+    }
+
+    private Node literal() {
+        StringBuilder text = new StringBuilder();
+        while (at < source.length()) {
+            char each = source.charAt(at);
+            char after = CharScanner.at(source, at + 1);
+            boolean isOneBlank = each == ' ' && after != ' ' && source.charAt(at - 1) != ' ';
+            if (isOneBlank || (each == '%' && "{(|)".indexOf(after) >= 0)) {
+                break;
+            }
+            text.append(each);
+            at += each == '%' && after == '%' ? 2 : 1;
+        }
+        return new Node(NodeType.TEXT, text.toString());
+    }
+
+    private Node group(int depth) {
+        if (depth > DEPTH_MAX) {
+            throw malformed("more than " + DEPTH_MAX + " groups are nested");
+        }
+        Node group = new Node(NodeType.BRANCH, "");
+        do {
+            group.options.add(sequence(depth));
+        } while (skip("%|"));
+        if (!skip("%)")) {
+            throw malformed("%) is missing");
+        }
+        if (skip("?")) {
+            group.options.add(List.of());
+        }
+        return group;
+    }
+
+    private Node capture() {
+        int close = source.indexOf('}', at);
+        if (close < 0 || source.substring(at + 2, close).contains("%{")) {
+            throw malformed("%{ has no }");
+        }
+        String[] parts = source.substring(at + 2, close).split(":", 2);
+        String name = parts[0];
+        String type =
+                parts.length > 1 ? parts[1] : List.of("time", "level", "pairs").contains(name) ? name : "any";
+        Node node = new Node(type.contains("|") ? NodeType.ONE_OF : type(type), name);
+        if (node.type == NodeType.ONE_OF) {
+            node.words = type.replace('|', '\n').split("\n", -1);
+            if (List.of(node.words).contains("")) {
+                throw malformed("an alternative is empty");
+            }
+        }
+        at = close + 1;
+        return node;
+    }
+
+    private NodeType type(String name) {
+        List<String> names = new ArrayList<>();
+        for (NodeType each : NodeType.values()) {
+            if (each.compareTo(NodeType.ONE_OF) < 0) {
+                names.add(each.name().toLowerCase(Locale.ROOT));
+            }
+        }
+        if (!names.contains(name)) {
+            throw malformed("the type '" + name + "' in %{name:type} is none of " + String.join(", ", names));
+        }
+        return NodeType.values()[names.indexOf(name)];
+    }
+
+    private boolean skip(String expected) {
+        boolean found = source.startsWith(expected, at);
+        at += found ? expected.length() : 0;
+        return found;
+    }
+
+    private static Node link(List<Node> nodes, Node after) {
+        Node next = after;
+        for (int i = nodes.size() - 1; i >= 0; i--) {
+            Node node = nodes.get(i);
+            node.next = next;
+            node.branches = new Node[node.options.size()];
+            for (int option = 0; option < node.branches.length; option++) {
+                node.branches[option] = link(node.options.get(option), next);
+            }
+            markFirst(node);
+            next = node;
+        }
+        return next;
+    }
+
+    private static void markFirst(Node node) {
+        boolean[] first = node.first;
+        switch (node.type) {
+            case ANY, QUOTED, CSV, PAIRS -> Arrays.fill(first, true);
+            case WORD, CHAR, CLASS, TIME, LEVEL -> Arrays.fill(first, ' ' + 1, SLOTS, true);
+            case BLANKS, END -> Arrays.fill(first, 0, ' ' + 1, true);
+            case UPPER -> Arrays.fill(first, 'A', 'Z' + 1, true);
+            case AHEAD -> System.arraycopy(node.next.first, 0, first, 0, SLOTS);
+            case TEXT -> first[slot(node.text, 0)] = true;
+            case INT, NUMBER -> {
+                Arrays.fill(first, '0', '9' + 1, true);
+                first['-'] = true;
+                first['+'] = true;
+            }
+            case ONE_OF -> {
+                for (String word : node.words) {
+                    first[slot(word, 0)] = true;
+                }
+            }
+            case BRANCH -> {
+                for (Node branch : node.branches) {
+                    for (int i = 0; i < SLOTS; i++) {
+                        first[i] |= branch.first[i];
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.synap.logs.parse;
+
+import io.synap.logs.parse.LineColumnSplitter.Kind;
+
+/** Parses the layouts of Log4j, Logback and Spring Boot. Their columns can have any order, which a pattern cannot express. */
+final class Log4jLayoutParser {
+    private static final int LOG4J_COLUMNS_MAX = 10;
+    /** Spring Boot pads the name of a thread to this width, with its brackets. */
+    private static final int SPRING_THREAD_CHARS = 17;
+
+    private Log4jLayoutParser() {}
+
+    /** Whether the line has such a layout; if not, the builder is unchanged. */
+    static boolean read(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
+        return (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL) || line.is(0, Kind.BRACKETED))
+                && log4j(line, entryBuilder);
+    }
+
+    /**
+     * A time, a level and brackets in any order, and then a logger before a dash, or a class before a colon. Spring Boot has three
+     * dashes after its process id, and a colon after its logger.
+     */
+    private static boolean log4j(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
+        boolean hasLevel = false;
+        boolean hasBrackets = false;
+        int spring = -1;
+        for (int i = 0; i < LOG4J_COLUMNS_MAX && line.has(i); i++) {
+            Kind kind = line.kind(i);
+            if (kind == Kind.LEVEL && !hasLevel) {
+                hasLevel = true;
+            } else if (kind == Kind.BRACKETED && line.first(i) == '[') {
+                hasBrackets = true;
+            } else if (kind == Kind.PUNCTUATION) {
+                boolean isLast = hasLevel && line.kind(i - 1) == Kind.BRACKETED && line.is(i, "-");
+                if (isLast && !(line.is(i + 1, Kind.NAME) && isLogger(line, i + 1, spring))) {
+                    return endLog4j(line, i, spring, entryBuilder);
+                }
+                spring = line.is(i, "---") ? i : spring;
+                if (line.first(i) != '-') {
+                    return false;
+                }
+            } else if (kind != Kind.TIME && kind != Kind.NUMBER) {
+                boolean isSure = hasLevel && (hasBrackets || line.kind(0) == Kind.TIME);
+                if (isSure && kind == Kind.TAG && line.isEvident(i)) {
+                    return endLog4j(line, i, spring, entryBuilder);
+                }
+                return isSure
+                        && (isLogger(line, i, spring)
+                                ? endLog4j(line, i + 1, spring, entryBuilder)
+                                : endAfterPairs(line, i, entryBuilder));
+            } else if (kind == Kind.NUMBER && hasLevel && !line.is(i + 1, "---")) {
+                return false;
+            }
+        }
+        return false;
+    }
+
+    /** Logback writes the pairs of an entry between two dashes: {@code c.e.Shop -id="7"- message}. */
+    private static boolean endAfterPairs(LineColumnSplitter line, int logger, LogEntryBuilder entryBuilder) {
+        String text = line.line();
+        int start = line.end(logger) + 2;
+        int end = text.startsWith(" -", start - 2) ? text.indexOf("\"- ", start) + 1 : 0;
+        if (end == 0) {
+            return false;
+        }
+        line.applyTo(entryBuilder, logger);
+        entryBuilder.format("log4j");
+        entryBuilder.logger = line.text(logger);
+        entryBuilder.message = text.substring(end + 2);
+        LogfmtParser.read(text.substring(start, end), 0, entryBuilder, line.times(), false);
+        return true;
+    }
+
+    private static boolean isLogger(LineColumnSplitter line, int index, int spring) {
+        return spring >= 0
+                ? line.is(index + 1, ":")
+                : line.is(index + 1, "-") || line.is(index + 1, "--") || line.is(index + 1, ":");
+    }
+
+    private static boolean endLog4j(LineColumnSplitter line, int last, int spring, LogEntryBuilder entryBuilder) {
+        line.applyTo(entryBuilder, last + 1);
+        if (spring > 0 && line.kind(spring - 1) == Kind.NUMBER) {
+            entryBuilder.field("pid", line.text(spring - 1));
+        }
+        // The name of the application can stand before the thread.
+        if (spring > 0
+                && spring + 2 < last
+                && line.kind(spring + 2) == Kind.BRACKETED
+                && line.length(spring + 2) == SPRING_THREAD_CHARS) {
+            entryBuilder.fieldIfAny("app", entryBuilder.thread);
+            entryBuilder.thread = line.line()
+                    .substring(line.start(spring + 2) + 1, line.end(spring + 2) - 1)
+                    .strip();
+        }
+        entryBuilder.format(spring > 0 ? "spring" : "log4j");
+        entryBuilder.message = line.rest(last);
+        return true;
+    }
+}

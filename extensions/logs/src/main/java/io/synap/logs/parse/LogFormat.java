@@ -1,0 +1,171 @@
+package io.synap.logs.parse;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A compiled {@link LogFormatDefinition}. Not changed after its construction; thread-safe. */
+final class LogFormat {
+    private static final int NAME_CHARS_MAX = 64;
+    private static final int LINES_MAX = 16;
+
+    private record Part(String name, List<String> sources) {}
+
+    private record Level(String value, boolean isPrefix, LogEntryLevel level) {}
+
+    final String name;
+    final boolean isBuiltIn;
+    final @Nullable LinePattern firstLine;
+    final List<LinePattern> furtherLines = new ArrayList<>();
+    final @Nullable LinePattern entryStart;
+    /** The fields that identify a structured line. */
+    final List<String> requiredFields = new ArrayList<>();
+
+    private final @Nullable TimeLayout timeLayout;
+    private final List<Part> parts = new ArrayList<>();
+    /** The most specific one first. */
+    private final List<Level> levels = new ArrayList<>();
+
+    /** @throws IllegalArgumentException if the definition is invalid */
+    LogFormat(LogFormatDefinition definition, boolean isBuiltIn) {
+        checkBounds(definition);
+        this.name = definition.name();
+        this.isBuiltIn = isBuiltIn;
+        for (String line : definition.pattern().replace("\r", "").split("\n", -1)) {
+            if (!line.isBlank()) {
+                furtherLines.add(new LinePattern(line));
+            }
+        }
+        check(furtherLines.size() <= LINES_MAX, "a pattern has at most " + LINES_MAX + " lines");
+        firstLine = furtherLines.isEmpty() ? null : furtherLines.remove(0);
+        entryStart = definition.entryStart().isEmpty() ? null : new LinePattern(definition.entryStart() + "%{}");
+        timeLayout = definition.timeLayout().isEmpty() ? null : new TimeLayout(definition.timeLayout());
+        definition.fields().forEach(this::addPart);
+        definition.levels().forEach(this::addLevel);
+        levels.sort((a, b) -> a.isPrefix == b.isPrefix ? b.value.length() - a.value.length() : a.isPrefix ? 1 : -1);
+        check(parts.isEmpty() || !requiredFields.isEmpty(), "at least one of the fields must not be optional");
+        check(parts.isEmpty() || (firstLine == null && entryStart == null), "fields exclude pattern and entry_start");
+        check(firstLine != null || entryStart != null || !parts.isEmpty(), "it needs pattern, fields or entry_start");
+    }
+
+    private static void checkBounds(LogFormatDefinition definition) {
+        String name = definition.name();
+        boolean isName = !name.isEmpty() && name.length() <= NAME_CHARS_MAX;
+        for (int i = 0; i < name.length(); i++) {
+            isName &= CharScanner.isAlphanumeric(name.charAt(i)) || "_-.".indexOf(name.charAt(i)) >= 0;
+        }
+        check(isName, "a name has 1 to " + NAME_CHARS_MAX + " letters, digits, dots, dashes and underscores");
+        check(
+                !List.of(ParsedLogEntry.UNPARSED, LogStreamParser.CONTINUATION, JsonLineParser.FORMAT)
+                        .contains(name),
+                "the name is reserved");
+        int chars = definition.pattern().length()
+                + definition.entryStart().length()
+                + definition.timeLayout().length();
+        for (Map<String, String> map : List.of(definition.fields(), definition.levels())) {
+            for (Map.Entry<String, String> each : map.entrySet()) {
+                chars += each.getKey().length() + each.getValue().length();
+            }
+        }
+        check(chars <= LinePattern.CHARS_MAX, "a format has at most " + LinePattern.CHARS_MAX + " characters");
+        check(
+                (definition.pattern().isEmpty() || definition.pattern().contains("%{"))
+                        && !definition.pattern().startsWith("^")
+                        && !definition.entryStart().startsWith("^")
+                        && !definition.entryStart().contains("\\d"),
+                "a pattern is no regular expression; write it like %{time} [%{level}] %{message}");
+    }
+
+    private static void check(boolean condition, String problem) {
+        if (!condition) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+
+    private void addPart(String part, String names) {
+        List<String> sources = new ArrayList<>();
+        for (String each : names.replace('+', '\n').split("\n", -1)) {
+            check(!part.isEmpty() && !each.isEmpty(), "the name of a field is empty");
+            boolean isOptional = each.endsWith("?");
+            sources.add(isOptional ? each.substring(0, each.length() - 1) : each);
+            if (!isOptional) {
+                requiredFields.add(each);
+            }
+        }
+        parts.add(new Part(part, sources));
+    }
+
+    private void addLevel(String value, String named) {
+        LogEntryLevel level = LogEntryLevel.of(named);
+        check(level != LogEntryLevel.UNKNOWN, "'" + named + "' is none of trace, debug, info, warn, error, fatal");
+        boolean isPrefix = value.endsWith("*");
+        levels.add(new Level(isPrefix ? value.substring(0, value.length() - 1) : value, isPrefix, level));
+    }
+
+    /** Whether the lines after the first one depend on the format. */
+    boolean isMultiline() {
+        return entryStart != null || !furtherLines.isEmpty();
+    }
+
+    /** The pattern that identifies a first line. Not for a format of structured lines. */
+    LinePattern identifier() {
+        return firstLine != null ? firstLine : Objects.requireNonNull(entryStart);
+    }
+
+    /** The end of the time at this index; -1 if there is none. */
+    int timeEnd(String line, int from, TimestampParser times) {
+        if (timeLayout != null) {
+            return timeLayout.end(line, from);
+        }
+        int end = times.scan(line, from);
+        return end >= 0 ? end : EpochTime.end(line, from);
+    }
+
+    /** The time in a part of a line; 0 if there is none. */
+    long nanos(String line, int from, int to, TimestampParser times) {
+        if (timeLayout != null) {
+            return timeLayout.nanos(line, from, times);
+        }
+        return times.scan(line, from) == to ? times.nanos() : times.parse(line.substring(from, to));
+    }
+
+    /** The end of the level at this index; -1 if there is none. */
+    int levelEnd(String line, int from) {
+        int end = from;
+        while (end - from < NAME_CHARS_MAX && Character.isLetterOrDigit(CharScanner.at(line, end))) {
+            end++;
+        }
+        end = Math.max(end, from + 1);
+        boolean isLevel = (isBuiltIn && levels.isEmpty())
+                ? LogEntryLevel.ofWord(line, from, end) != LogEntryLevel.UNKNOWN
+                : level(line.substring(from, end)) != LogEntryLevel.UNKNOWN;
+        return isLevel ? end : -1;
+    }
+
+    LogEntryLevel level(String value) {
+        for (Level each : levels) {
+            if (each.isPrefix ? value.startsWith(each.value) : value.equals(each.value)) {
+                boolean isNamed =
+                        each.value.isEmpty() && value.length() > 2 && LogEntryLevel.of(value) != LogEntryLevel.UNKNOWN;
+                return isNamed ? LogEntryLevel.of(value) : each.level;
+            }
+        }
+        return LogEntryLevel.of(value);
+    }
+
+    /** Passes on the parts of a line that has the {@link #requiredFields}. */
+    void read(StructuredLogFields fields, LogFormatValues values) {
+        for (Part part : parts) {
+            String joined = "";
+            for (String source : part.sources) {
+                String value = fields.get(source);
+                joined = value == null || value.isEmpty() ? joined : joined.isEmpty() ? value : joined + " " + value;
+            }
+            if (!joined.isEmpty()) {
+                values.put(part.name, joined);
+            }
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.synap.logs.parse;
+
+import java.util.Locale;
+
+/** Gives the named values of one entry of a {@link LogFormat} to its builder. Confined to one thread. */
+final class LogFormatValues {
+    final LogFormat format;
+    final LogEntryBuilder entryBuilder;
+
+    private final TimestampParser times;
+    private boolean hasMessage;
+    private boolean hasLevel;
+    private boolean hasStatus;
+
+    LogFormatValues(LogFormat format, LogEntryBuilder entryBuilder, TimestampParser times) {
+        this.format = format;
+        this.entryBuilder = entryBuilder;
+        this.times = times;
+    }
+
+    boolean hasMessage() {
+        return hasMessage;
+    }
+
+    /** A message in a further line replaces that of the first line. */
+    void awaitMessage() {
+        hasMessage = false;
+    }
+
+    void time(String line, int from, int to) {
+        long nanos = format.nanos(line, from, to, times);
+        // A further line does not replace the time of the first one.
+        entryBuilder.time(nanos, entryBuilder.open == null && (times.isExact() || !format.isBuiltIn));
+    }
+
+    void put(String name, String value) {
+        switch (name) {
+            case "time" -> time(value, 0, value.length());
+            case "message" -> message(value);
+            case "level" -> {
+                hasLevel = true;
+                entryBuilder.level(format.level(value.strip()));
+            }
+            case "logger" -> entryBuilder.logger = value.strip();
+            case "thread" -> entryBuilder.thread = value.strip();
+            case "trace_id" -> entryBuilder.traceId = TraceIdExtractor.id(value);
+            case "span_id" -> entryBuilder.spanId = TraceIdExtractor.id(value);
+            case "caller" -> caller(value.substring(0, CharScanner.wordEnd(value, 0)));
+            case "continues" -> entryBuilder.detail = value.toLowerCase(Locale.ROOT);
+            case "pairs" -> LogfmtParser.read(value, 0, entryBuilder, times, false);
+            case "request_line" -> HttpRequestFields.requestLine(value, 0, value.length(), entryBuilder);
+            case "duration_s", "duration_ms", "duration_us", "duration_ns" ->
+                HttpRequestFields.duration(value, name.substring("duration_".length()), entryBuilder);
+            default -> {
+                hasStatus |= name.equals("status");
+                entryBuilder.fieldIfAny(name, value);
+            }
+        }
+    }
+
+    /** The file in server.go:42 is the logger. */
+    private void caller(String word) {
+        entryBuilder.logger = word.indexOf(':') < 0 ? word : word.substring(0, word.indexOf(':'));
+        entryBuilder.field(
+                "caller", word.endsWith(":") || word.endsWith("]") ? word.substring(0, word.length() - 1) : word);
+    }
+
+    private void message(String value) {
+        if (!hasMessage) {
+            entryBuilder.message = CharScanner.firstLine(value.stripLeading());
+            hasMessage = !entryBuilder.message.isEmpty() || !format.isMultiline();
+        }
+    }
+
+    /** Derives the level and the message, if no value was one. */
+    void complete() {
+        if (!hasLevel) {
+            entryBuilder.level(hasStatus ? HttpRequestFields.level(entryBuilder.field("status")) : format.level("-"));
+        }
+        if (!hasMessage && hasStatus && !entryBuilder.field("path").isEmpty()) {
+            message(HttpRequestFields.message(entryBuilder));
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package io.synap.logs.parse;
+
+import io.synap.logs.parse.LinePattern.Node;
+import io.synap.logs.parse.LinePattern.NodeType;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Compiled log formats, of which the first that matches a line wins. Immutable, thread-safe. */
+public final class LogFormats {
+    /** Of a project. */
+    public static final int COUNT_MAX = 32;
+
+    public static final LogFormats NONE = new LogFormats(List.of(), false);
+
+    private final List<LogFormat> textual = new ArrayList<>();
+    private final List<LogFormat> structured = new ArrayList<>();
+    /** The candidates for a line, by its first character. */
+    private final LogFormat[][] byFirst = new LogFormat[LinePattern.SLOTS][];
+    /** The built-in formats that start with a time, by the first character after it that is no blank. */
+    private final LogFormat[][] afterTime = new LogFormat[LinePattern.SLOTS][];
+
+    private final boolean isBuiltIn;
+
+    LogFormats(List<LogFormatDefinition> definitions, boolean isBuiltIn) {
+        this.isBuiltIn = isBuiltIn;
+        for (LogFormatDefinition each : definitions) {
+            try {
+                (each.fields().isEmpty() ? textual : structured).add(new LogFormat(each, isBuiltIn));
+            } catch (IllegalArgumentException invalid) {
+                throw new IllegalArgumentException("format '" + each.name() + "': " + invalid.getMessage(), invalid);
+            }
+        }
+        for (int slot = 0; slot < LinePattern.SLOTS; slot++) {
+            List<LogFormat> untimed = new ArrayList<>();
+            List<LogFormat> timed = new ArrayList<>();
+            for (LogFormat each : textual) {
+                Node start = each.identifier().start;
+                boolean startsWithTime = isBuiltIn && start.type == NodeType.TIME;
+                if (startsWithTime ? canFollowBlanks(start.next, slot) : start.first[slot]) {
+                    (startsWithTime ? timed : untimed).add(each);
+                }
+            }
+            byFirst[slot] = untimed.toArray(new LogFormat[0]);
+            afterTime[slot] = timed.toArray(new LogFormat[0]);
+        }
+    }
+
+    private static boolean canFollowBlanks(Node node, int slot) {
+        boolean can = false;
+        for (Node branch : node.branches) {
+            can |= canFollowBlanks(branch, slot);
+        }
+        return node.type == NodeType.BRANCH
+                ? can
+                : node.type == NodeType.BLANKS ? canFollowBlanks(node.next, slot) : node.first[slot];
+    }
+
+    /**
+     * Validates and compiles the formats of a project.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static LogFormats of(List<LogFormatDefinition> definitions) {
+        if (definitions.size() > COUNT_MAX) {
+            throw new IllegalArgumentException("a project has at most " + COUNT_MAX + " formats");
+        }
+        Set<String> names = new HashSet<>();
+        for (LogFormatDefinition each : definitions) {
+            if (!names.add(each.name())) {
+                throw new IllegalArgumentException("two formats have the name '" + each.name() + "'");
+            }
+        }
+        return definitions.isEmpty() ? NONE : new LogFormats(definitions, false);
+    }
+
+    /** The rows of the built-in table. Several can have one name. */
+    public static List<LogFormatDefinition> builtIn() {
+        return LogFormatTable.DEFINITIONS;
+    }
+
+    /** Whether a format defines the start of an entry, and the line is no such start. A batch should not end before it. */
+    public boolean mayContinue(String line) {
+        boolean may = false;
+        for (LogFormat each : textual) {
+            if (each.entryStart != null) {
+                if (new LinePatternMatcher(new TimestampParser()).matches(each, each.entryStart, line)) {
+                    return false;
+                }
+                may = true;
+            }
+        }
+        return may;
+    }
+
+    /** The format of a first line, whose values the matcher then has. */
+    @Nullable
+    LogFormat find(String line, LinePatternMatcher matcher, TimestampParser times) {
+        int timeEnd = isBuiltIn ? Math.max(times.scan(line, 0), EpochTime.end(line, 0)) : -1;
+        LogFormat[] candidates = timeEnd < 0
+                ? byFirst[LinePattern.slot(line, 0)]
+                : afterTime[LinePattern.slot(line, CharScanner.blanksEnd(line, timeEnd))];
+        for (LogFormat each : candidates) {
+            if (matcher.matches(each, each.identifier(), line)) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** The format of a structured line. */
+    @Nullable
+    LogFormat find(StructuredLogFields fields) {
+        for (LogFormat each : structured) {
+            if (fields.hasAll(each.requiredFields)) {
+                return each;
+            }
+        }
+        return null;
+    }
+}

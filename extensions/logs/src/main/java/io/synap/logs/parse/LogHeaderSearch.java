@@ -1,0 +1,185 @@
+package io.synap.logs.parse;
+
+/** Finds the time and the level in a header whose parts are not separated by blanks, or stand in an unusual order. */
+final class LogHeaderSearch {
+    private static final int HEADER_CHARS_MAX = 200;
+    /** Of a date with the names of its weekday and month, and the hour. */
+    private static final int DATE_CHARS_MAX = 36;
+    /** After so many plain words the message has started. */
+    private static final int WORDS_MAX = 4;
+
+    private static final String OPENING = "[<({|\t\",;*:>#";
+    private static final String CLOSING = "]>)}|\t\",;*:<#";
+    private static final KeywordSet LEVEL_KEYS = new KeywordSet("level lvl severity sev loglevel priority pri");
+    private static final KeywordSet FACILITIES =
+            new KeywordSet("kern user mail daemon auth authpriv syslog cron local");
+    /** These name a level only in a column of their own. */
+    static final KeywordSet AMBIGUOUS = new KeywordSet("log config note fine alert verbose silly");
+
+    private LogHeaderSearch() {}
+
+    /** Gives the first time of the line to the builder. Returns its end if no message stands before it, and else 0. */
+    static int time(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+        int limit = Math.min(line.length(), 2 * HEADER_CHARS_MAX);
+        int words = 0;
+        for (int at = 0; at < limit && words < 2 * WORDS_MAX; ) {
+            boolean isNumber = CharScanner.isDigit(line.charAt(at));
+            int next = isNumber ? CharScanner.digitsEnd(line, at) : CharScanner.lettersEnd(line, at);
+            int end = next == at ? -1 : times.scan(line, at);
+            boolean hasDate = times.shape() != TimestampParser.Shape.NO_DATE;
+            if (end > 0 && (hasDate || (words < 2 && at < DATE_CHARS_MAX && isClock(line, at, end)))) {
+                entryBuilder.time(times.nanos(), times.isExact());
+                return words < 2 ? end : 0;
+            }
+            end = isNumber && words == 0 && !CharScanner.isLetter(before(line, at)) ? EpochTime.end(line, at) : -1;
+            if (end > 0 && at < DATE_CHARS_MAX && times.isRecent(EpochTime.nanos(line, at, end))) {
+                entryBuilder.time(EpochTime.nanos(line, at, end), true);
+                return end;
+            }
+            words += !isNumber && isPlainWord(line, at, next) ? 1 : 0;
+            at = Math.max(next, at + 1);
+        }
+        return 0;
+    }
+
+    /** Not a part of a MAC or IPv6 address. */
+    private static boolean isClock(String line, int from, int to) {
+        return to - from >= "0:00:00".length()
+                && before(line, from) != ':'
+                && !(line.startsWith(":", to) && CharScanner.hexEnd(line, to + 1) == to + 3);
+    }
+
+    /** Gives the first evident level to the builder. Returns its end if no message stands before it, and else 0. */
+    static int level(String line, LogEntryBuilder entryBuilder) {
+        int limit = Math.min(line.length(), HEADER_CHARS_MAX);
+        int words = 0;
+        for (int at = 0; at < limit && words < WORDS_MAX; at++) {
+            int end = CharScanner.lettersEnd(line, at);
+            if (end == at) {
+                continue;
+            }
+            LogEntryLevel level = LogEntryLevel.ofAnyWord(line, at, end);
+            if (level != LogEntryLevel.UNKNOWN && isEvident(line, at, end, words)) {
+                entryBuilder.level = level;
+                return words == 0 ? end : 0;
+            }
+            LogEntryLevel ofId = CharScanner.isUpper(line.charAt(end - 1)) && words <= 2
+                    ? ofMessageId(line, at, end)
+                    : LogEntryLevel.UNKNOWN;
+            if (ofId != LogEntryLevel.UNKNOWN) {
+                entryBuilder.level = ofId;
+                return 0;
+            }
+            if ("=:\"'".indexOf(CharScanner.at(line, end)) >= 0 && LEVEL_KEYS.contains(line, at, end)) {
+                int value = end;
+                while ("=:\"' >".indexOf(CharScanner.at(line, value)) >= 0) {
+                    value++;
+                }
+                entryBuilder.level(LogEntryLevel.ofAnyWord(line, value, CharScanner.lettersEnd(line, value)));
+                return 0;
+            }
+            words += isPlainWord(line, at, end) && !KeywordSet.DATES.contains(line, at, end) ? 1 : 0;
+            at = end;
+        }
+        return 0;
+    }
+
+    /** The severity in the id of a message: %LINK-3-UPDOWN of network devices, SRVE0293E: of IBM's programs. */
+    private static LogEntryLevel ofMessageId(String line, int from, int to) {
+        if (before(line, from) == '%') {
+            int dash = line.indexOf('-', to, CharScanner.wordEnd(line, to));
+            boolean hasSeverity =
+                    dash > 0 && CharScanner.at(line, dash + 2) == '-' && CharScanner.isDigit(line.charAt(dash + 1));
+            return hasSeverity ? LogEntryLevel.of(line.substring(dash + 1, dash + 2)) : LogEntryLevel.UNKNOWN;
+        }
+        int end = CharScanner.digitsEnd(line, to);
+        return to - from >= 3 && end - to == 4 && line.startsWith(": ", end + 1) && "IWE".indexOf(line.charAt(end)) >= 0
+                ? LogEntryLevel.ofWord(line, end, end + 1)
+                : LogEntryLevel.UNKNOWN;
+    }
+
+    private static boolean isPlainWord(String line, int from, int to) {
+        return to - from > 1
+                && before(line, from) == ' '
+                && CharScanner.at(line, to) == ' '
+                && !CharScanner.isUpper(line.charAt(to - 1));
+    }
+
+    private static char before(String line, int index) {
+        return index == 0 ? ' ' : line.charAt(index - 1);
+    }
+
+    private static boolean isEvident(String line, int from, int to, int words) {
+        char before = before(line, from);
+        char after = CharScanner.at(line, to);
+        int start = from;
+        while (start > 0 && line.charAt(start - 1) == ' ') {
+            start--;
+        }
+        char opening = before(line, start);
+        char closing = after == ' ' ? CharScanner.at(line, CharScanner.blanksEnd(line, to)) : after;
+        int pair = OPENING.indexOf(opening);
+        boolean isEnclosed = pair >= 0
+                ? CLOSING.charAt(pair) == closing && (start == from || ",:;".indexOf(opening) < 0)
+                : start == 0 ? "|\t;".indexOf(closing) >= 0 : opening == '-' && closing == '-' && start < from;
+        boolean isUpper = CharScanner.isUpper(line.charAt(to - 1));
+        if (to - from == 1) {
+            boolean isColumn = before == ' '
+                    && from > 0
+                    && "DIWE".indexOf(line.charAt(from)) >= 0
+                    && (after == '!'
+                            || line.startsWith("  ", to)
+                            || line.startsWith(" [", to)
+                            || line.startsWith(": ", to));
+            boolean leads = from <= 2
+                    && !CharScanner.isAlphanumeric(before)
+                    && (CharScanner.isDigit(closing) || closing == '[');
+            return isUpper && words <= 1 && (isEnclosed || leads || isColumn);
+        }
+        if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
+            boolean isApart = before == ' ' && (after == ' ' || after == ':' || after == '[');
+            return words == 0 && (isUpper ? isEnclosed || isApart : isEnclosed && !AMBIGUOUS.contains(line, from, to));
+        }
+        if (isEnclosed) {
+            return words <= 2;
+        }
+        if (isUpper) {
+            return before != '_'
+                    && after != '_'
+                    && before != '='
+                    && before != '\''
+                    && after != '='
+                    && (words <= 1 || after == ':');
+        }
+        boolean endsHeader = after == ':' && words == 0 && before == ' ';
+        boolean isInBrackets = words == 0
+                && ((before == '[' && " :/,".indexOf(after) >= 0)
+                        || (before != '_' && CharScanner.at(line, CharScanner.digitsEnd(line, to)) == ']')
+                        || (before == ':' && after == ','));
+        return endsHeader || isInBrackets || ((before == '.' || before == ':') && followsFacility(line, from - 1));
+    }
+
+    /** As in daemon.err and local0.info. */
+    private static boolean followsFacility(String line, int dot) {
+        int end = CharScanner.isDigit(before(line, dot)) ? dot - 1 : dot;
+        int start = end;
+        while (CharScanner.isLetter(before(line, start))) {
+            start--;
+        }
+        return FACILITIES.contains(line, start, end);
+    }
+
+    /** Removes from the message what it has of a header that ends at this index of the line. */
+    static void cut(String line, int headerEnd, LogEntryBuilder entryBuilder) {
+        if (headerEnd == 0 || headerEnd <= line.length() - entryBuilder.message.length()) {
+            return;
+        }
+        int start = headerEnd;
+        while (" \t]>)}|,;*:!#-".indexOf(CharScanner.at(line, start)) >= 0) {
+            start++;
+        }
+        if (start < line.length() && line.endsWith(entryBuilder.message)) {
+            entryBuilder.message = line.substring(start);
+        }
+    }
+}

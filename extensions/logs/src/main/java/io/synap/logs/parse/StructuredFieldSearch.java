@@ -1,0 +1,133 @@
+package io.synap.logs.parse;
+
+import java.util.Map;
+
+/**
+ * Finds the time, the level, the message and an HTTP request among fields with unknown names, by the last word of a name and by its
+ * value. Confined to one thread.
+ */
+final class StructuredFieldSearch {
+    private static final int TIME = 0;
+    private static final int LEVEL = 1;
+    private static final int KIND = 2;
+    private static final int MESSAGE = 3;
+    private static final int TEXT = 4;
+    private static final int STATUS = 5;
+    private static final int PATH = 6;
+    /** Such a word only qualifies the one before it, as in time_local. */
+    private static final int SUFFIX = 7;
+
+    private static final KeywordSet WORDS = new KeywordSet(
+            "time timestamp ts date datetime eventtime logtime stamp epoch when created generated logged occurred t dt"
+                    + " start msec, level lvl lv severity sev loglevel levelname priority prio pri, type kind l s class"
+                    + " category, message msg, text txt m raw content line summary body log desc detail details, status"
+                    + " code response, path uri url, name label local utc iso ms millis us micros ns nano nanos unix at"
+                    + " str string value seconds");
+    private static final int VALUE_CHARS_MAX = 48;
+
+    private final TimestampParser times;
+    private long nanos;
+    private int timeRank;
+    private LogEntryLevel level = LogEntryLevel.UNKNOWN;
+    private int levelRank;
+    private String message = "";
+    private int messageRank;
+    private String request = "";
+    private String path = "";
+    private String status = "";
+
+    private StructuredFieldSearch(TimestampParser times) {
+        this.times = times;
+    }
+
+    /** Completes the builder, and returns whether it has got a message. */
+    static boolean complete(LogEntryBuilder entryBuilder, TimestampParser times, boolean needsMessage) {
+        StructuredFieldSearch search = new StructuredFieldSearch(times);
+        for (Map.Entry<String, String> each : entryBuilder.fields().entrySet()) {
+            search.add(each.getKey(), each.getValue(), entryBuilder.timeNanos == 0);
+        }
+        entryBuilder.time(search.nanos, false);
+        boolean isRequest = !search.status.isEmpty() && !(search.request.isEmpty() && search.path.isEmpty());
+        if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
+            entryBuilder.level(isRequest ? HttpRequestFields.level(search.status) : LogEntryLevel.UNKNOWN);
+            entryBuilder.level(search.level);
+        }
+        if (needsMessage
+                && isRequest
+                && (search.request.contains(" ") || !search.path.isEmpty())
+                && search.message.isEmpty()) {
+            String request = search.request.contains(" ") ? search.request : search.request + " " + search.path;
+            HttpRequestFields.requestLine(request, 0, request.length(), entryBuilder);
+            entryBuilder.field("status", search.status);
+            search.message = HttpRequestFields.message(entryBuilder);
+        }
+        if (needsMessage && !search.message.isEmpty()) {
+            entryBuilder.message = CharScanner.firstLine(search.message.stripLeading());
+            return true;
+        }
+        return false;
+    }
+
+    private void add(String key, String value, boolean needsTime) {
+        int role = role(key, key.length());
+        // A field at the top wins over a nested one.
+        int rank = key.indexOf('.') < 0 ? 2 : 1;
+        if (value.length() <= VALUE_CHARS_MAX) {
+            int rankAsTime = role == TIME ? rank + 2 : rank;
+            if (needsTime
+                    && rankAsTime > timeRank
+                    && (role == TIME || (value.length() > 14 && value.indexOf(':') > 0))) {
+                long found = times.parse(value);
+                boolean isTime = found != 0 && (value.indexOf(':') > 0 || value.indexOf('-') < 0);
+                nanos = isTime ? found : nanos;
+                timeRank = isTime ? rankAsTime : timeRank;
+            }
+            addLevel(role, value, role == LEVEL ? rank + 2 : rank);
+        }
+        int rankAsMessage = role == MESSAGE ? rank + 2 : role == TEXT || key.endsWith("escription") ? rank : 0;
+        if (rankAsMessage > messageRank && (role == MESSAGE || value.contains(" ")) && !value.startsWith("[{")) {
+            message = value;
+            messageRank = rankAsMessage;
+        } else if (role == STATUS && value.length() == 3 && CharScanner.digitsEnd(value, 0) == 3) {
+            status = status.isEmpty() || key.equals("status") ? value : status;
+        } else if (role == PATH && path.isEmpty()) {
+            path = value;
+        } else if (request.isEmpty() && HttpRequestFields.startsWithMethod(value)) {
+            request = value;
+        }
+    }
+
+    /** Numbers are left out, because each program has its own scale. */
+    private void addLevel(int role, String value, int rank) {
+        boolean isUpper = CharScanner.isUpper(CharScanner.at(value, Math.max(0, value.length() - 1)));
+        boolean isNamed = role == KIND || role == STATUS || role == TEXT;
+        boolean mayBeLevel = value.length() > 2 ? isNamed || isUpper : role == KIND && isUpper;
+        LogEntryLevel found = role == LEVEL
+                ? LogEntryLevel.ofAnyWord(value, 0, value.length())
+                : mayBeLevel && !value.equalsIgnoreCase("alert")
+                        ? LogEntryLevel.ofWord(value, 0, value.length())
+                        : LogEntryLevel.UNKNOWN;
+        if (found != LogEntryLevel.UNKNOWN && rank > levelRank) {
+            level = found;
+            levelRank = rank;
+        }
+    }
+
+    /** That of the last word before this index, in snake case or camel case; -1 if it has none. */
+    private static int role(String key, int before) {
+        int end = before;
+        while (end > 0 && !CharScanner.isLetter(key.charAt(end - 1))) {
+            end--;
+        }
+        boolean isUpper = end > 0 && CharScanner.isUpper(key.charAt(end - 1));
+        int start = end;
+        while (start > 0
+                && CharScanner.isLetter(key.charAt(start - 1))
+                && CharScanner.isUpper(key.charAt(start - 1)) == isUpper) {
+            start--;
+        }
+        start -= start > 0 && CharScanner.isUpper(key.charAt(start - 1)) ? 1 : 0;
+        int role = WORDS.group(key, start, end);
+        return role != SUFFIX ? role : start == 0 ? TIME : role(key, start);
+    }
+}

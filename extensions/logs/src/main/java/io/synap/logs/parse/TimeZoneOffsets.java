@@ -1,0 +1,57 @@
+package io.synap.logs.parse;
+
+import java.time.DateTimeException;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+
+/** The offsets of time zones from UTC, in seconds. */
+final class TimeZoneOffsets {
+    static final int NONE = Integer.MIN_VALUE;
+
+    /** CST and IST each name several zones, so they have no offset. */
+    static final KeywordSet NAMES = new KeywordSet(
+            "cst ist, z ut utc gmt wet, cet met mez bst west wat, cest mest mesz eet sast, eest msk eat trt idt, hkt"
+                    + " sgt awst pht, jst kst, aest, aedt, nzst, nzdt, brt adt, edt, est cdt, mdt, mst pdt, pst akdt,"
+                    + " akst, hst");
+
+    private static final int[] HOURS = {NONE, 0, 1, 2, 3, 8, 9, 10, 11, 12, 13, -3, -4, -5, -6, -7, -8, -9, -10};
+
+    private static final KeywordSet AREAS =
+            new KeywordSet("africa america asia atlantic australia etc europe indian pacific");
+
+    private TimeZoneOffsets() {}
+
+    /** @param group of {@link #NAMES} */
+    static int ofName(int group) {
+        return HOURS[group] == NONE ? NONE : HOURS[group] * 3600;
+    }
+
+    /** The end of a name such as Europe/Berlin; the start if there is none. */
+    static int regionEnd(String text, int start) {
+        int end = CharScanner.lettersEnd(text, start);
+        if (CharScanner.at(text, end) != '/' || !AREAS.contains(text, start, end)) {
+            return start;
+        }
+        while ("/_".indexOf(CharScanner.at(text, end)) >= 0) {
+            end = CharScanner.lettersEnd(text, end + 1);
+        }
+        return end;
+    }
+
+    /** {@link #NONE} for an unknown region. The console replaces this method by the time zones of the browser. */
+    static int ofRegion(String region, long localSeconds) {
+        try {
+            return offsetOf(ZoneId.of(region), localSeconds);
+        } catch (DateTimeException unknown) {
+            return NONE;
+        }
+    }
+
+    /** The console replaces this method by the time zones of the browser. */
+    static int offsetOf(ZoneId zone, long localSeconds) {
+        return zone.getRules()
+                .getOffset(LocalDateTime.ofEpochSecond(localSeconds, 0, ZoneOffset.UTC))
+                .getTotalSeconds();
+    }
+}

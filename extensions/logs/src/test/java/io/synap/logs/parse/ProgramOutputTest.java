@@ -1,0 +1,109 @@
+package io.synap.logs.parse;
+
+import static io.synap.logs.parse.LogStreamParserTest.parse;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.ZoneOffset;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ProgramOutputTest {
+    private final LogStreamParser parser = new LogStreamParser("");
+
+    private List<String> entries(String text) {
+        return parse(parser, text.lines().toList()).stream()
+                .map(each -> (each.fields().getOrDefault("service", "") + " "
+                                + each.level().text() + " " + each.lines() + " "
+                                + (each.continuation() ? "continued" : each.message()))
+                        .strip())
+                .toList();
+    }
+
+    @Test
+    void eachServiceOfDockerComposeHasItsOwnFormatAndEntries() {
+        assertThat(entries("""
+            web-1  | 2026-03-01 10:00:00,000 - shop - ERROR - failed
+            web-1  | Traceback (most recent call last):
+            api-2  | fail: Shop.Orders[0]
+            web-1  |   File "a.py", line 7
+            web-1  | KeyError: 'a'
+            api-2  |       no answer
+            cache  | 1:M 01 Mar 2026 10:00:00.123 * saved
+            """))
+                .containsExactly(
+                        "web error 2 failed",
+                        "api error 1 no answer",
+                        "web error 2 continued",
+                        "api error 1 continued",
+                        "cache info 1 saved");
+    }
+
+    @Test
+    void theStateOfContainersIsBounded() {
+        parse(
+                parser,
+                IntStream.range(0, 100).mapToObj(i -> "web-" + i + "  | up").toList());
+        long bytes = parser.bytes();
+        parse(
+                parser,
+                IntStream.range(0, 500).mapToObj(i -> "api-" + i + "  | up").toList());
+        assertThat(parser.bytes()).isEqualTo(bytes);
+    }
+
+    @Test
+    void aLineWithoutTheUsualHeaderContinuesAMessageButACrashDoesNot() {
+        parse(parser, Collections.nCopies(10, "10:00:00 INFO up"));
+        assertThat(entries("""
+            10:00:00 INFO query
+            select 1
+            10:00:00 INFO up
+            Error: x is null
+            10:00:00 INFO up
+            Traceback (most recent call last):
+              File "a.py", line 7
+            KeyError: 'a'
+            10:00:00 ERROR failed
+            panic: nil map
+            """))
+                .containsExactly(
+                        "info 2 query",
+                        "info 1 up",
+                        "error 1 Error: x is null",
+                        "info 1 up",
+                        "error 3 Traceback (most recent call last):",
+                        "error 1 failed",
+                        "fatal 1 panic: nil map");
+    }
+
+    @Test
+    void aWordOfASentenceIsNoLevelAndANumberIsNoStatus() {
+        assertThat(entries("""
+            10:00:00 the level was set to DEBUG today
+            10:00:00 opened /var/log/error.log
+            10:00:00 ERROR_COUNT=0
+            10:00:00 GET /a took 500 ms
+            10:00:00 I am ready
+            """)).hasSize(5).allMatch(each -> each.startsWith("unknown"));
+    }
+
+    @Test
+    void aWholeEntryCanHaveItsMessageInItsSecondLine() {
+        RawLogLine whole = new RawLogLine("fail: Shop[0]\r\n      no answer", "", 0, Map.of(), true);
+        assertThat(parser.parse(List.of(whole), ZoneOffset.UTC, 0))
+                .map(ParsedLogEntry::message)
+                .containsExactly("no answer");
+    }
+
+    @Test
+    void aBodyCanBeUnwrapped() {
+        assertThat(LogStreamParser.unwrap("web-1  | 2026-03-01T10:00:00.123456789Z a\n"
+                        + "{\"log\":\"\\tb\\n"
+                        + "\"}\n"
+                        + "Mar  1 10:00:00 h p[7]:   c\n"
+                        + "d"))
+                .isEqualTo("a\n\tb\n  c\nd");
+    }
+}
