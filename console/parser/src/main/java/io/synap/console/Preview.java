@@ -1,7 +1,7 @@
 package io.synap.console;
 
 import io.synap.logs.ingest.upload.UploadedLogText;
-import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.MultilineDetector;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -80,7 +80,7 @@ public final class Preview {
     }
 
     /** What is learned from lines depends on their batches, so these end where the server ends them. */
-    private boolean read(LogLineReader lines, int linesMax) throws IOException {
+    private boolean read(LogFileReader lines, int linesMax) throws IOException {
         int count = 0;
         for (String line = lines.next(); line != null; line = lines.next()) {
             if (count++ == linesMax) {

@@ -48,6 +48,9 @@ final class LogAnalysisCliCommand {
         }
 
         private static void report(FilePatternMiner.Summary summary) {
+            if (summary.isExport()) {
+                System.err.println("synap: the file is a JSON or CSV export, so 'line' numbers its entries");
+            }
             if (summary.cutLines() > 0) {
                 System.err.printf(
                         "synap: %d of %d lines were read only up to %d bytes%n",

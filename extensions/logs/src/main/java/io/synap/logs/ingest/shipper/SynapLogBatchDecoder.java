@@ -1,10 +1,14 @@
 package io.synap.logs.ingest.shipper;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.SynapException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -41,18 +45,24 @@ final class SynapLogBatchDecoder {
             }
         }
         try (InputStream in = payload.open()) {
-            LogLineReader lines = new LogLineReader(in);
-            for (String line = lines.next(); line != null; line = lines.next()) {
-                ingestBatch.add(RawLogLine.of(line));
-            }
-            ingestBatch.cut(lines.cutLines());
+            readFile(in, ingestBatch);
         }
     }
 
-    /** Text, or two lines that start with the same bracket and are not parts of one value. */
+    private static void readFile(InputStream in, LogIngestBatch ingestBatch) throws IOException {
+        LogFileReader lines = new LogFileReader(in);
+        for (String line = lines.next(); line != null; line = lines.next()) {
+            ingestBatch.add(RawLogLine.of(line));
+        }
+        ingestBatch.cut(lines.cutLines());
+    }
+
+    /** Text, UTF-16, or two lines that start with the same bracket and are not parts of one value. */
     private static boolean startsAsLines(byte[] head) {
         int start = LazyJsonValue.skipBlanks(head, 0, head.length);
-        if (start == head.length || (head[start] != '[' && head[start] != '{')) {
+        if (start == head.length
+                || !LogLineReader.charsetOf(head, head.length).equals(UTF_8)
+                || (head[start] != '[' && head[start] != '{')) {
             return true;
         }
         int end = LazyJsonValue.lineEnd(head, start);
@@ -91,12 +101,15 @@ final class SynapLogBatchDecoder {
         }
     }
 
-    private static void readJson(byte[] bytes, LogIngestBatch ingestBatch) {
+    private static void readJson(byte[] bytes, LogIngestBatch ingestBatch) throws IOException {
         for (int at = 0; at < bytes.length; ) {
             LazyJsonValue value = LazyJsonValue.first(bytes, at, bytes.length);
+            int from = value.end() - value.length();
             LazyJsonValue lines = value.isArray() ? value : linesOf(value);
             if (lines.isArray()) {
                 lines.elements().forEach(each -> add(each, ingestBatch));
+            } else if (LogFileReader.isEnvelope(bytes, from, value.end())) {
+                readFile(new ByteArrayInputStream(bytes, from, value.length()), ingestBatch);
             } else {
                 add(value, ingestBatch);
             }

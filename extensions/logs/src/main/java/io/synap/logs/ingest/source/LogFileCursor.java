@@ -1,9 +1,12 @@
 package io.synap.logs.ingest.source;
 
+import io.synap.logs.parse.EncodedText;
+import io.synap.logs.parse.ExportSplitter;
 import io.synap.logs.parse.LogLineReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A position in a growing log, with checksums that identify the log under any name. Immutable.
@@ -13,14 +16,24 @@ import java.util.zip.CRC32;
  * @param tail that of the last ones
  * @param skipping whether the offset is in a line that was cut
  * @param encoding empty if nothing is read
+ * @param export the saved {@link ExportSplitter}; null for a log of lines
  */
 @SuppressWarnings("ByteBufferBackingArray") // each part starts at the start of its array
-record LogFileCursor(long offset, long head, long tail, boolean skipping, String encoding) {
-    static final LogFileCursor START = new LogFileCursor(0, 0, 0, false, "");
+record LogFileCursor(
+        long offset,
+        long head,
+        long tail,
+        boolean skipping,
+        String encoding,
+        @Nullable String export) {
+    static final LogFileCursor START = new LogFileCursor(0, 0, 0, false, "", null);
     static final int CHECKED_BYTES = 512;
 
     /** So many fit into one commit. */
     static final int LINES_MAX = 50_000;
+
+    /** Of one commit. The rows of an export grow by the names of their columns. */
+    private static final int EXPORT_CHARS_MAX = 8 << 20;
 
     interface Receiver {
         void line(String text, boolean cut);
@@ -57,6 +70,13 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
     LogFileCursor read(ByteBuffer part, long base, boolean ends, Receiver receiver) {
         byte[] bytes = part.array();
         Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, part.limit()) : Charset.forName(encoding);
+        EncodedText text = new EncodedText(bytes, part.limit(), charset, ends);
+        ExportSplitter splitter =
+                export != null ? ExportSplitter.restore(export) : offset == 0 ? ExportSplitter.detect(text) : null;
+        if (splitter != null) {
+            splitter.open(text, (int) (offset - base));
+            return readExport(splitter, part, base, charset, ends, receiver);
+        }
         byte[] feed = "\n".getBytes(charset);
         int limit = part.limit() - (int) ((base + part.limit()) % feed.length);
         int at = (int) (offset - base);
@@ -86,6 +106,31 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
             skips = end == limit && (cut || skips);
             at = Math.min(limit, end + feed.length);
         }
+        return movedTo(at, part, base, skips, charset, null);
+    }
+
+    /** It stays before the closing brackets of a file that can grow, because a writer replaces them to add an entry. */
+    private LogFileCursor readExport(
+            ExportSplitter splitter, ByteBuffer part, long base, Charset charset, boolean ends, Receiver receiver) {
+        int at = splitter.offset();
+        String saved = export;
+        for (int entries = 0, chars = 0; entries < LINES_MAX && chars < EXPORT_CHARS_MAX; entries++) {
+            String entry = splitter.next();
+            if (entry != null || ends || splitter.offset() - at > LogLineReader.LINE_BYTES_MAX) {
+                at = splitter.offset();
+                saved = splitter.save();
+            }
+            if (entry == null) {
+                break;
+            }
+            receiver.line(entry, splitter.isCut());
+            chars += entry.length();
+        }
+        return movedTo(at, part, base, false, charset, saved);
+    }
+
+    private LogFileCursor movedTo(
+            int at, ByteBuffer part, long base, boolean skips, Charset charset, @Nullable String saved) {
         return base + at == offset
                 ? this
                 : new LogFileCursor(
@@ -93,7 +138,8 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
                         base == 0 ? checksum(part, 0, Math.min(at, CHECKED_BYTES)) : head,
                         checksum(part, Math.max(0, at - CHECKED_BYTES), at),
                         skips,
-                        charset.name());
+                        charset.name(),
+                        saved);
     }
 
     /**
@@ -103,6 +149,7 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
      * @param last its last bytes, from an even offset {@code base} on
      */
     static LogFileCursor atEnd(ByteBuffer start, ByteBuffer last, long base) {
+        Charset charset = LogLineReader.charsetOf(start.array(), start.limit());
         int first = base == 0 ? 0 : CHECKED_BYTES;
         LogFileCursor at = base == 0
                 ? START
@@ -111,12 +158,17 @@ record LogFileCursor(long offset, long head, long tail, boolean skipping, String
                         checksum(start, 0, CHECKED_BYTES),
                         checksum(last, 0, first),
                         true,
-                        LogLineReader.charsetOf(start.array(), start.limit()).name());
+                        charset.name(),
+                        null);
         for (LogFileCursor before = null; !at.equals(before); ) {
             before = at;
             at = at.read(last, base, false, (text, cut) -> {});
         }
-        return at;
+        ExportSplitter splitter =
+                base == 0 ? null : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
+        return splitter == null
+                ? at
+                : new LogFileCursor(at.offset, at.head, at.tail, false, at.encoding, splitter.save());
     }
 
     private static long checksum(ByteBuffer bytes, int from, int to) {

@@ -80,7 +80,7 @@ final class LogFileFinder {
         LogFileCursor end() throws IOException {
             long size = channel.size();
             long base = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
-            ByteBuffer start = start();
+            ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
             ByteBuffer last = read(base, size);
             boolean isTruncated = base > 0 && Math.min(start.limit(), last.limit()) < LogFileCursor.CHECKED_BYTES;
             return isTruncated ? LogFileCursor.START : LogFileCursor.atEnd(start, last, base);

@@ -2,7 +2,7 @@ package io.synap.logs.ingest.upload;
 
 import io.synap.extension.storage.StorageCalls;
 import io.synap.logs.ingest.LogIngester;
-import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectStore;
@@ -105,7 +105,7 @@ final class LogFileUpload {
         append.run();
     }
 
-    private void read(LogLineReader lines) throws IOException {
+    private void read(LogFileReader lines) throws IOException {
         long flushedNanos = System.nanoTime();
         long cutLines = 0;
         for (String line = lines.next(); line != null; line = lines.next()) {

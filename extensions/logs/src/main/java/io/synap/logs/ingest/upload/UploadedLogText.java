@@ -3,6 +3,7 @@ package io.synap.logs.ingest.upload;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.synap.extension.command.ExtensionRequest;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -56,7 +57,7 @@ public final class UploadedLogText implements AutoCloseable {
     }
 
     /** @throws SynapException UNSUPPORTED_MEDIA_TYPE if the start of the file is not text; INVALID_ARGUMENT if it is empty */
-    public LogLineReader lines() throws IOException {
+    public LogFileReader lines() throws IOException {
         BufferedInputStream in = new BufferedInputStream(content, SAMPLE_BYTES);
         if (peek(in, 1).length == 0) {
             throw ExtensionRequest.invalid("the file is empty");
@@ -72,7 +73,7 @@ public final class UploadedLogText implements AutoCloseable {
         if (sample.length == 0 || isBinary(sample)) {
             throw refusal("binary");
         }
-        return new LogLineReader(in);
+        return new LogFileReader(in);
     }
 
     /** A log starts with zeros if it was truncated while a program wrote to it. A single zero is a part of UTF-16. */

@@ -1,6 +1,7 @@
 package io.synap.logs.mining.file;
 
 import io.synap.logs.mining.pattern.PatternMiner;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -20,8 +21,9 @@ public final class FilePatternMiner {
      *
      * @param patterns including the evicted ones
      * @param cutLines longer than {@link LogLineReader#LINE_BYTES_MAX}
+     * @param isExport whether the lines are the entries of a JSON or CSV export
      */
-    public record Summary(long lines, long patterns, long evictedPatterns, long cutLines) {}
+    public record Summary(long lines, long patterns, long evictedPatterns, long cutLines, boolean isExport) {}
 
     /** The parser learns from all lines of a call before it parses them, so the first call has many. */
     private static final int FIRST_LINES_MAX = 5_000;
@@ -29,13 +31,13 @@ public final class FilePatternMiner {
     private static final int LINES_MAX = 500;
     private static final int CHARS_MAX = 1 << 20;
 
-    private final LogLineReader reader;
+    private final LogFileReader reader;
     private final LogStreamParser parser = new LogStreamParser("");
     private final PatternAssignmentSpool assignments;
     private final PatternMiner miner;
     private long pattern;
 
-    private FilePatternMiner(LogLineReader reader, PatternAssignmentSpool assignments, long bytesMax) {
+    private FilePatternMiner(LogFileReader reader, PatternAssignmentSpool assignments, long bytesMax) {
         this.reader = reader;
         this.assignments = assignments;
         this.miner = new PatternMiner(bytesMax, assignments::ended);
@@ -49,13 +51,17 @@ public final class FilePatternMiner {
      */
     public static Summary mine(InputStream log, OutputStream csv, long bytesMax) throws IOException {
         try (PatternAssignmentSpool assignments = new PatternAssignmentSpool()) {
-            FilePatternMiner file = new FilePatternMiner(new LogLineReader(log), assignments, bytesMax);
+            FilePatternMiner file = new FilePatternMiner(new LogFileReader(log), assignments, bytesMax);
             file.readAll();
             PatternMiner miner = file.miner;
             miner.patterns().forEach(assignments::ended);
             long lines = assignments.writeTo(csv);
             return new Summary(
-                    lines, miner.patterns().size() + miner.evicted(), miner.evicted(), file.reader.cutLines());
+                    lines,
+                    miner.patterns().size() + miner.evicted(),
+                    miner.evicted(),
+                    file.reader.cutLines(),
+                    file.reader.isExport());
         } catch (UncheckedIOException failure) {
             throw failure.getCause();
         }

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.LogFileReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class UploadedLogTextTest {
     private static List<String> lines(byte[] file) throws IOException {
         try (UploadedLogText text = new UploadedLogText(new ByteArrayInputStream(file), 100_000)) {
-            LogLineReader reader = text.lines();
+            LogFileReader reader = text.lines();
             List<String> lines = new ArrayList<>();
             for (String line = reader.next(); line != null; line = reader.next()) {
                 lines.add(line);

@@ -1,0 +1,79 @@
+package io.synap.logs.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+
+/** A part of a file, indexed by code units. The punctuation of JSON and CSV is one unit in every supported encoding. Immutable. */
+public final class EncodedText {
+    /** The unit after the last one. */
+    static final int END = -1;
+
+    /** Whether the file ends with this part. */
+    final boolean ends;
+
+    final int unitBytes;
+    final int length;
+
+    private final byte[] bytes;
+    private final Charset charset;
+    private final int highByte;
+
+    public EncodedText(byte[] bytes, int limit, Charset charset, boolean ends) {
+        this.bytes = bytes;
+        this.charset = charset;
+        this.ends = ends;
+        unitBytes = charset.equals(UTF_8) ? 1 : 2;
+        highByte = charset.equals(StandardCharsets.UTF_16LE) ? 1 : 0;
+        length = limit / unitBytes;
+    }
+
+    int at(int index) {
+        if (index >= length) {
+            return END;
+        }
+        return unitBytes == 1
+                ? bytes[index] & 0xff
+                : (bytes[2 * index + highByte] & 0xff) << 8 | (bytes[2 * index + 1 - highByte] & 0xff);
+    }
+
+    boolean isLineEnd(int index) {
+        int unit = at(index);
+        return unit == '\n' || unit == '\r' || unit == END;
+    }
+
+    /** The end of the line, or of its first {@link LogLineReader#LINE_BYTES_MAX} units. */
+    int lineEnd(int from) {
+        int end = from;
+        while (!isLineEnd(end) && end - from < LogLineReader.LINE_BYTES_MAX) {
+            end++;
+        }
+        return end;
+    }
+
+    /** Skips a byte order mark. */
+    int markEnd(int index) {
+        if (at(index) == 0xef && at(index + 1) == 0xbb && at(index + 2) == 0xbf) {
+            return index + 3;
+        }
+        return at(index) == 0xfeff ? index + 1 : index;
+    }
+
+    int blanksEnd(int from) {
+        int end = markEnd(from);
+        while (end < length && at(end) <= ' ') {
+            end = markEnd(end + 1);
+        }
+        return end;
+    }
+
+    /** Whether the unit at this index is in a later part. */
+    boolean awaits(int index) {
+        return index >= length && !ends;
+    }
+
+    String decode(int from, int to) {
+        return LogLineReader.text(bytes, from * unitBytes, (to - from) * unitBytes, charset);
+    }
+}

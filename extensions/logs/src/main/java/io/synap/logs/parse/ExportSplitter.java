@@ -1,0 +1,118 @@
+package io.synap.logs.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.extension.text.TextTruncation;
+import java.time.ZoneOffset;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Splits a JSON or CSV export into entries, each as a line of JSON. Malformed input is returned as text. It can resume at any
+ * {@link #offset} from its {@link #save saved} state. Confined to one thread.
+ */
+public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExportSplitter {
+    /** The lookahead for the end of an entry. A part of 1 MiB always makes progress. */
+    static final int ENTRY_UNITS_MAX = 256 << 10;
+
+    private static final int[] STRING_CHARS_MAX = {32 << 10, 4 << 10, 128};
+
+    EncodedText text = new EncodedText(new byte[0], 0, UTF_8, false);
+    int position;
+    boolean isCut;
+
+    ExportSplitter() {}
+
+    /** The splitter for a file with this start; null if the file has ordinary lines. */
+    public static @Nullable ExportSplitter detect(EncodedText start) {
+        return JsonExportSplitter.matches(start) ? new JsonExportSplitter() : CsvExportSplitter.of(start);
+    }
+
+    public static ExportSplitter restore(String saved) {
+        return saved.startsWith(CsvExportSplitter.NAME)
+                ? CsvExportSplitter.ofSaved(saved)
+                : JsonExportSplitter.ofSaved(saved);
+    }
+
+    /** Continues in another part. */
+    public void open(EncodedText part, int offsetBytes) {
+        text = part;
+        position = offsetBytes / part.unitBytes;
+    }
+
+    /** Null if the part has no further complete entry. */
+    public abstract @Nullable String next();
+
+    public abstract String save();
+
+    /** The first byte of the part that is not consumed. */
+    public final int offset() {
+        return position * text.unitBytes;
+    }
+
+    /** Whether the last entry is incomplete. */
+    public final boolean isCut() {
+        return isCut;
+    }
+
+    static ParsedLogEntry parsed(String line) {
+        return new LogStreamParser("")
+                .parse(List.of(RawLogLine.of(line)), ZoneOffset.UTC, System.currentTimeMillis())
+                .get(0);
+    }
+
+    static boolean hasTimeOrLevel(ParsedLogEntry entry) {
+        return entry.timeNanos() != 0 || entry.level() != LogEntryLevel.UNKNOWN;
+    }
+
+    /** Fits a line of JSON into the limit. Long strings are cut first, so that the fields after them stay. */
+    final String limited(String json) {
+        String line = json;
+        for (int charsMax : STRING_CHARS_MAX) {
+            if (line.length() > LogLineReader.LINE_BYTES_MAX) {
+                line = compact(line, charsMax);
+                isCut = true;
+            }
+        }
+        return TextTruncation.cut(line, LogLineReader.LINE_BYTES_MAX);
+    }
+
+    /** Removes the white space between tokens. */
+    static String compact(String json, int stringCharsMax) {
+        StringBuilder line = new StringBuilder(json.length());
+        for (int at = 0; at < json.length(); at++) {
+            if (json.charAt(at) == '"') {
+                int end = Math.min(json.length(), CharScanner.quoteEnd(json, at + 1));
+                if (end - at > stringCharsMax) {
+                    quote(TextTruncation.cut(CharScanner.unescaped(json, at + 1, end), stringCharsMax), line);
+                } else {
+                    line.append(json, at, end).append('"');
+                }
+                at = end;
+            } else if (json.charAt(at) > ' ') {
+                line.append(json.charAt(at));
+            }
+        }
+        return line.toString();
+    }
+
+    static void quote(String value, StringBuilder json) {
+        json.append('"');
+        for (int i = 0; i < value.length(); i++) {
+            char each = value.charAt(i);
+            switch (each) {
+                case '"', '\\' -> json.append('\\').append(each);
+                case '\n' -> json.append("\\n");
+                case '\t' -> json.append("\\t");
+                default -> {
+                    if (each < ' ') {
+                        json.append(each < 16 ? "\\u000" : "\\u00").append(Integer.toHexString(each));
+                    } else {
+                        json.append(each);
+                    }
+                }
+            }
+        }
+        json.append('"');
+    }
+}

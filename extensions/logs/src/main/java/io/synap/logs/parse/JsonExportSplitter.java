@@ -1,0 +1,260 @@
+package io.synap.logs.parse;
+
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Splits JSON arrays, arrays in an envelope such as {@code {"Records":[…]}}, and sequences of objects. Confined to one thread. */
+final class JsonExportSplitter extends ExportSplitter {
+    /** An array with another name has entries if its first object has a time. */
+    private static final Set<String> ARRAY_NAMES = Set.of("records", "events", "logevents", "entries", "logs", "hits");
+
+    private static final int NAME_CHARS_MAX = 16;
+    private static final int ENVELOPE_DEPTH_MAX = 2;
+    /** A larger envelope can have a time and a message of its own. */
+    private static final int LARGE_BYTES = 60 << 10;
+
+    private static final int IN_ENVELOPE = -1;
+
+    private enum Ending {
+        COMPLETE,
+        MALFORMED,
+        TOO_LONG,
+        END_OF_PART
+    }
+
+    private record Extent(int end, Ending ending) {}
+
+    /** The number of open brackets. Input is skipped while it differs from {@link #entryDepth}. */
+    private int depth;
+    /** 0 outside of all arrays, or {@link #IN_ENVELOPE}. */
+    private int entryDepth;
+
+    private boolean inString;
+    /** The start of the last skipped string, in lower case. */
+    private final StringBuilder name = new StringBuilder();
+
+    /** False for JSON lines, and for a text that only starts with JSON. */
+    static boolean matches(EncodedText start) {
+        int from = start.blanksEnd(0);
+        int first = start.at(from);
+        int second = start.at(start.blanksEnd(from + 1));
+        if ((first != '[' && first != '{')
+                || (second != '"' && second != '{' && (second != EncodedText.END || start.ends))) {
+            return false;
+        }
+        Extent value = extent(start, from);
+        int next = start.blanksEnd(value.end);
+        int after = value.ending == Ending.COMPLETE ? start.at(next) : EncodedText.END;
+        if (after != EncodedText.END && after != first && after != ',') {
+            return false;
+        }
+        if (first == '[') {
+            return second == '{'
+                    ? start.at(start.blanksEnd(start.blanksEnd(from + 1) + 1)) == '"'
+                            || value.ending != Ending.MALFORMED
+                    : after == EncodedText.END && value.ending != Ending.MALFORMED;
+        }
+        int lineEnd = start.lineEnd(from);
+        boolean isIndented = lineEnd < value.end && start.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
+        return isIndented || (after != EncodedText.END && next < lineEnd) || isEnvelope(start, from, value.end);
+    }
+
+    static JsonExportSplitter ofSaved(String saved) {
+        String[] parts = saved.split(" ", -1);
+        JsonExportSplitter splitter = new JsonExportSplitter();
+        splitter.depth = Integer.parseInt(parts[1]);
+        splitter.entryDepth = Integer.parseInt(parts[2]);
+        splitter.inString = Boolean.parseBoolean(parts[3]);
+        return splitter;
+    }
+
+    @Override
+    public String save() {
+        return "json " + depth + " " + entryDepth + " " + inString;
+    }
+
+    @Override
+    public @Nullable String next() {
+        isCut = false;
+        String entry = null;
+        for (int before = -1; entry == null && before < position && position < text.length; ) {
+            before = position;
+            if (inString || depth != entryDepth) {
+                skip();
+            } else {
+                entry = readToken();
+            }
+        }
+        return entry;
+    }
+
+    /** Stays at the position if it needs more input. */
+    private @Nullable String readToken() {
+        int unit = text.at(position);
+        if (unit <= ' ' || unit == ',' || unit == '}' || text.markEnd(position) > position) {
+            position = Math.max(position + 1, text.markEnd(position));
+        } else if (unit == ']') {
+            depth = Math.max(0, depth - 1);
+            entryDepth = depth == 0 ? 0 : IN_ENVELOPE;
+            position++;
+        } else if (unit == '[' && depth == 0) {
+            int first = firstElement();
+            if (text.at(first) != '{' && text.at(first) != '"' && text.at(first) != ']') {
+                return text.awaits(first) ? null : readText(position);
+            }
+            entryDepth = ++depth;
+            position++;
+        } else {
+            return unit == '{' || unit == '[' || (unit == '"' && depth > 0) ? readValue() : readText(position);
+        }
+        return null;
+    }
+
+    private int firstElement() {
+        return Math.min(text.blanksEnd(position + 1), position + LogLineReader.LINE_BYTES_MAX);
+    }
+
+    private @Nullable String readValue() {
+        int from = position;
+        Extent value = extent(text, from);
+        if (value.ending == Ending.END_OF_PART && !text.ends) {
+            return null;
+        }
+        if (depth == 0 && isEnvelope(text, from, value.end)) {
+            entryDepth = IN_ENVELOPE;
+            skip();
+            return null;
+        }
+        if (value.ending == Ending.MALFORMED) {
+            return readText(value.end);
+        }
+        String json = text.decode(from, value.end);
+        isCut = value.ending != Ending.COMPLETE;
+        if (isCut) {
+            // That opens the value, so the next call skips all of it.
+            skip();
+        } else {
+            position = value.end;
+        }
+        if (text.at(from) != '"') {
+            return limited(compact(json, Integer.MAX_VALUE));
+        }
+        String string = limited(json);
+        return CharScanner.unescaped(string, 1, string.length() - 1).stripTrailing();
+    }
+
+    /** Reads past a syntax error, to the end of its line or to the next object. */
+    private @Nullable String readText(int error) {
+        int end = Math.max(error, position + 1);
+        while (!text.isLineEnd(end)
+                && end - position < LogLineReader.LINE_BYTES_MAX
+                && !(text.at(end) == '{' && text.at(end + 1) == '"')) {
+            end++;
+        }
+        if (text.awaits(end)) {
+            return null;
+        }
+        String line = text.decode(position, end).stripTrailing();
+        position = end;
+        // The nesting is unknown from here on. Nothing is skipped at the top level.
+        depth = 0;
+        entryDepth = 0;
+        return line;
+    }
+
+    /** Consumes a unit of an envelope or of an entry that is too long, unless it needs more input. */
+    private void skip() {
+        int unit = text.at(position);
+        if (inString) {
+            if (unit == '\\' && text.awaits(position + 1)) {
+                return;
+            }
+            position += unit == '\\' && position + 1 < text.length ? 1 : 0;
+            inString = unit != '"';
+            if (inString && name.length() < NAME_CHARS_MAX) {
+                name.append(Character.toLowerCase((char) unit));
+            }
+        } else if (unit == '"') {
+            inString = true;
+            name.setLength(0);
+        } else if (unit == '[' && entryDepth == IN_ENVELOPE && depth <= ENVELOPE_DEPTH_MAX) {
+            int first = firstElement();
+            boolean hasObjects = text.at(first) == '{';
+            boolean isNamed = ARRAY_NAMES.contains(name.toString());
+            int end = hasObjects && !isNamed ? extent(text, first).end : first;
+            if (text.awaits(end)) {
+                return;
+            }
+            depth++;
+            entryDepth = hasObjects && (isNamed || parsed(text, first, end).timeNanos() != 0) ? depth : IN_ENVELOPE;
+        } else if (unit == '{' || unit == '[') {
+            depth++;
+        } else if ((unit == '}' || unit == ']') && --depth == 0) {
+            entryDepth = 0;
+        }
+        position++;
+    }
+
+    /** Whether an object has an array of entries, and is no entry itself. */
+    static boolean isEnvelope(EncodedText text, int from, int end) {
+        JsonExportSplitter probe = new JsonExportSplitter();
+        probe.text = text;
+        probe.position = from;
+        probe.entryDepth = IN_ENVELOPE;
+        boolean hasMessage = false;
+        for (int before = -1; probe.entryDepth == IN_ENVELOPE && before < probe.position && probe.position < end; ) {
+            before = probe.position;
+            probe.skip();
+            hasMessage |= probe.depth == 1
+                    && !probe.inString
+                    && text.at(before) == ':'
+                    && ("message".contentEquals(probe.name) || "msg".contentEquals(probe.name));
+        }
+        if (probe.entryDepth <= 0) {
+            return false;
+        }
+        ParsedLogEntry own = parsed(text, from, end);
+        boolean isLarge = (end - from) * text.unitBytes > LARGE_BYTES;
+        return own.level() == LogEntryLevel.UNKNOWN && (isLarge || (own.timeNanos() == 0 && !hasMessage));
+    }
+
+    private static ParsedLogEntry parsed(EncodedText text, int from, int end) {
+        return parsed(compact(text.decode(from, end), LogEntryBuilder.VALUE_CHARS_MAX));
+    }
+
+    /** Finds the end of a string, an object or an array. It checks just enough syntax to notice an entry that breaks off. */
+    private static Extent extent(EncodedText text, int from) {
+        StringBuilder open = new StringBuilder();
+        boolean quoted = false;
+        int last = ':';
+        int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
+        for (int at = from; at < limit; at++) {
+            int unit = text.at(at);
+            if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(last, unit, open)) {
+                return new Extent(at, Ending.MALFORMED);
+            }
+            if (unit == '"') {
+                quoted = !quoted;
+            } else if (quoted) {
+                at += unit == '\\' ? 1 : 0;
+            } else if (unit == '{' || unit == '[') {
+                open.append((char) unit);
+            } else if (unit == '}' || unit == ']') {
+                open.setLength(open.length() - 1);
+            }
+            if (!quoted && open.length() == 0) {
+                return new Extent(at + 1, Ending.COMPLETE);
+            }
+            last = unit > ' ' ? unit : last;
+        }
+        return new Extent(limit, limit == text.length ? Ending.END_OF_PART : Ending.TOO_LONG);
+    }
+
+    private static boolean mayFollow(int last, int unit, StringBuilder open) {
+        return switch (last) {
+            case '"', '}', ']' -> unit == ',' || unit == ':' || unit == '}' || unit == ']';
+            case '{', ',' -> unit == '"' || unit == '}' || open.charAt(open.length() - 1) == '[';
+            default -> unit != '{' || last == ':' || last == '[';
+        };
+    }
+}

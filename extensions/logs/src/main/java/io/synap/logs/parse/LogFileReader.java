@@ -1,0 +1,78 @@
+package io.synap.logs.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.charset.Charset;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a log file as {@link LogLineReader} does, or the entries of a JSON or CSV export as a line each. Confined to one thread. */
+public final class LogFileReader {
+    private final InputStream in;
+    private final Charset charset;
+    /** Exactly one of these two is null. */
+    private final @Nullable LogLineReader lines;
+
+    private final @Nullable ExportSplitter export;
+    /** Grows until it holds the lookahead of the splitter. */
+    private byte[] buffer;
+
+    private boolean ended;
+    private long cutEntries;
+
+    /** Reads the start of the input, to find its kind. */
+    public LogFileReader(InputStream input) throws IOException {
+        in = LogLineReader.decompressed(input);
+        buffer = LogLineReader.start(in);
+        ended = buffer.length < LogLineReader.LINE_BYTES_MAX;
+        charset = LogLineReader.charsetOf(buffer, buffer.length);
+        EncodedText start = new EncodedText(buffer, buffer.length, charset, ended);
+        export = ExportSplitter.detect(start);
+        if (export == null) {
+            PushbackInputStream again = new PushbackInputStream(in, buffer.length + 1);
+            again.unread(buffer);
+            lines = new LogLineReader(again);
+        } else {
+            export.open(start, 0);
+            lines = null;
+        }
+    }
+
+    /** Whether a JSON object in UTF-8 is an envelope around an array of entries. */
+    public static boolean isEnvelope(byte[] json, int from, int to) {
+        return JsonExportSplitter.isEnvelope(
+                new EncodedText(json, to, UTF_8, true), from, Math.min(to, from + LogLineReader.LINE_BYTES_MAX));
+    }
+
+    public boolean isExport() {
+        return export != null;
+    }
+
+    /** Null after the last one. */
+    public @Nullable String next() throws IOException {
+        if (export == null) {
+            return Objects.requireNonNull(lines).next();
+        }
+        String entry = export.next();
+        while (entry == null && !ended) {
+            int kept = buffer.length - export.offset();
+            byte[] next = kept > buffer.length / 2 ? new byte[2 * buffer.length] : buffer;
+            System.arraycopy(buffer, export.offset(), next, 0, kept);
+            buffer = next;
+            int limit = kept + in.readNBytes(buffer, kept, buffer.length - kept);
+            ended = limit < buffer.length;
+            export.open(new EncodedText(buffer, limit, charset, ended), 0);
+            entry = export.next();
+        }
+        cutEntries += export.isCut() ? 1 : 0;
+        return entry;
+    }
+
+    /** The number of lines or entries that have lost a part. */
+    public long cutLines() {
+        return lines == null ? cutEntries : lines.cutLines();
+    }
+}

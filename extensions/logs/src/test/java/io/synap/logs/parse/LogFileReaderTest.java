@@ -1,0 +1,159 @@
+package io.synap.logs.parse;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class LogFileReaderTest {
+    private static final String A = json("{'time':'2026-03-01T10:00:00Z','message':'grün ]}'}");
+    private static final String B = json("{'time':'2026-03-01T10:00:01Z','message':'b'}");
+
+    private static String json(String text) {
+        return text.replace('\'', '"');
+    }
+
+    private static List<String> read(String file) throws IOException {
+        return read(file.getBytes(UTF_8));
+    }
+
+    private static List<String> read(byte[] file) throws IOException {
+        LogFileReader reader = new LogFileReader(new ByteArrayInputStream(file));
+        List<String> lines = new ArrayList<>();
+        for (String line = reader.next(); line != null; line = reader.next()) {
+            lines.add(line);
+        }
+        if (reader.cutLines() > 0) {
+            lines.add(reader.cutLines() + " cut");
+        }
+        return lines;
+    }
+
+    @Test
+    void exportsGiveTheSameEntriesInEveryShapeAndEncoding() throws IOException {
+        List<String> files = new ArrayList<>();
+        for (String shape : List.of(
+                "[<,>]",
+                "[\r\n<\r\n, >\r\n",
+                "[<]\n[>]",
+                "<>",
+                "<,>",
+                "{'Records':[<,>]}",
+                "{'Records':[<]}\n{'Records':[>]}",
+                "{'took':3,'tags':[{'a':'['}],'data':{'rows':[<,>]},'next':'x'}",
+                "{'events':[<],'more':[>]}")) {
+            String file = json(shape).replace("<", A).replace(">", B);
+            files.addAll(List.of(file, file.replace("{", "{\n  ").replace("\":", "\": ")));
+        }
+        for (String separator : List.of(",", ";", "\t", "|")) {
+            String file =
+                    "time,message\n2026-03-01T10:00:00Z,grün ]}\n\n,\ntime,message\n\"2026-03-01T10:00:01Z\", \"b\"";
+            files.add(file.replace(",", separator));
+            files.add(("sep=,\n" + file).replace(",", separator).replace("\n", "\r\n"));
+        }
+        for (String file : files) {
+            for (String charset : List.of("UTF-8", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "windows-1252")) {
+                assertThat(read(file.getBytes(Charset.forName(charset))))
+                        .as("%s in %s", file, charset)
+                        .containsExactly(A, B);
+            }
+            assertThat(read("\uFEFF" + file)).as(file).containsExactly(A, B);
+        }
+    }
+
+    @Test
+    void ordinaryLogsStayLines() throws IOException {
+        for (String file : List.of(
+                A + "\n" + B,
+                "[2026-03-01 10:00:00] a\n[main] b",
+                "sent, message",
+                "date, amount, tax\nare missing",
+                "[{main}] a\n  b",
+                json("['a','b']\n['c']"),
+                json("{\n 'port': 1\n}\nstarted\n\tat Shop"),
+                json("{'msg':'sent','events':[") + A + "]}",
+                json("{'events':[{'a':1}],'level':'info'}"),
+                json("{'user':'ann','items':[{'sku':1}]}"),
+                "Starting, please wait\n2026-03-01 10:00:00,123 INFO a",
+                "INFO|main|message\nWARN|main|b",
+                "2026-03-01 10:00:00,INFO,a\n2026-03-01 10:00:01,INFO,b",
+                "INFO: columns are\ntime,message\n1,2",
+                "Mar  1 10:00:00 h a, time, b\nc")) {
+            assertThat(read(file)).isEqualTo(file.lines().toList());
+        }
+    }
+
+    @Test
+    void cellsHaveQuotesSeparatorsAndLineBreaks() throws IOException {
+        assertThat(read(json("Report\n"
+                        + "Date,Time,Message\n"
+                        + "2026-03-01,10:00:00,'a ''b'', c\r\n"
+                        + "\tat D'\n"
+                        + "2026-03-01,10:00:01,e, f\n")))
+                .containsExactly(
+                        "Report",
+                        json("{'Time':'2026-03-01 10:00:00','Message':'a \\'b\\', c\\n\\tat D'}"),
+                        json("{'Time':'2026-03-01 10:00:01','Message':'e, f'}"));
+        assertThat(read("Zeit;Stufe;Meldung\n01.03.2026 10:00:00;E;1,5"))
+                .containsExactly(json("{'Zeit':'01.03.2026 10:00:00','Stufe':'E','Meldung':'1,5'}"));
+        assertThat(read("Level,Date and Time\nError,3/1/2026 10:00:00 AM,a"))
+                .containsExactly(json("{'Level':'Error','Date and Time':'3/1/2026 10:00:00 AM','message':'a'}"));
+    }
+
+    @Test
+    void malformedEntryIsKeptAsTextAndTheOthersAreRead() throws IOException {
+        for (String broken : List.of(json("{'message':'no end"), json("{'a':1,"), json("{'a':'b'c'},"))) {
+            assertThat(read("{\"events\":[" + A + ",\n" + broken + "\n" + B + "]}"))
+                    .containsExactly(A, broken, B);
+        }
+        assertThat(read(json("level,msg\nwarn,'no end\ninfo,b\ninfo,'c\nd'")))
+                .containsExactly(
+                        "warn,\"no end", json("{'level':'info','msg':'b'}"), json("{'level':'info','msg':'c\\nd'}"));
+        assertThat(read("[" + A + ",{\"message\":\"ha")).containsExactly(A, "{\"message\":\"ha\"", "1 cut");
+    }
+
+    @Test
+    void longEntryIsCutAndCounted() throws IOException {
+        String start = "{\"message\":\"" + "x".repeat(100_000);
+        List<String> lines =
+                read("[" + start + "\",\"level\":\"warn\"}," + start + "\\\"]".repeat(500_000) + "\"}," + B + "]");
+
+        assertThat(lines)
+                .hasSize(4)
+                .endsWith(B, "2 cut")
+                .allMatch(each -> each.length() <= LogLineReader.LINE_BYTES_MAX);
+        assertThat(lines.getFirst()).endsWith("x\",\"level\":\"warn\"}");
+    }
+
+    @Test
+    void entriesSpanTheBuffer() throws IOException {
+        assertThat(read("{\"Records\":[" + (A + ",").repeat(9_999) + A + "]}"))
+                .hasSize(10_000)
+                .containsOnly(A);
+        assertThat(read("level,msg\r\n" + "info,\"a\r\n\"\"b\"\"\"\r\n".repeat(30_000)))
+                .hasSize(30_000)
+                .containsOnly(json("{'level':'info','msg':'a\\n\\'b\\''}"));
+    }
+
+    @Test
+    void randomDamageLosesNoLaterEntry() throws IOException {
+        long seed = Long.getLong("synap.seed", 1);
+        Random random = new Random(seed);
+        for (int round = 0; round < 3_000; round++) {
+            StringBuilder damage = new StringBuilder();
+            random.ints(random.nextInt(12), 0, 10).forEach(each -> damage.append("{}[]\",:\\\na".charAt(each)));
+            for (String file : List.of(
+                    "[" + A + ",{" + damage + "\n" + B + "]", "time,message\n" + damage + "\n2026-03-01T10:00:01Z,b")) {
+                assertThat(String.join("\n", read(file)))
+                        .as("seed %d: %s", seed, file)
+                        .contains("10:00:01Z");
+            }
+        }
+    }
+}
