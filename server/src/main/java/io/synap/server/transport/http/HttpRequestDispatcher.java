@@ -261,7 +261,7 @@ final class HttpRequestDispatcher {
             return false;
         }
         if (exchange.request().query() != null && route.dialect() == ApiDialect.REST) {
-            exchange.query().check(route.query());
+            route.options().check(exchange.query());
         }
         if (!reading) {
             WriteRequestHeaders.check(exchange, route);

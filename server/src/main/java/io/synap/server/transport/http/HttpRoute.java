@@ -7,6 +7,7 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandMetricsRecorder;
+import io.synap.server.transport.http.header.QueryOptions;
 import io.vertx.core.http.HttpMethod;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +40,7 @@ public final class HttpRoute {
     private final PathTemplate path;
     private final FieldSchema query;
     private final FieldSchema request;
+    private final QueryOptions options;
 
     public HttpRoute(String command, CommandRoute declared, RouteHandler handler) {
         this(CommandCatalogue.get(command), declared, handler);
@@ -63,6 +65,7 @@ public final class HttpRoute {
         this.path = new PathTemplate(declared.template());
         this.query = declared.queryOf(spec);
         this.request = declared.requestOf(spec);
+        this.options = new QueryOptions(query, request, declared.body() == CommandRoute.Body.JSON);
     }
 
     public HttpRoute at(String template) {
@@ -105,6 +108,10 @@ public final class HttpRoute {
 
     public FieldSchema query() {
         return query;
+    }
+
+    QueryOptions options() {
+        return options;
     }
 
     public FieldSchema request() {

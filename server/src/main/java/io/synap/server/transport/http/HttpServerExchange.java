@@ -172,11 +172,10 @@ public final class HttpServerExchange extends PendingReply {
         return body.json();
     }
 
-    /** The fields of the body; none if it is empty. Routes of REST refuse unknown fields. */
+    /** The fields of the body. Routes of REST refuse unknown fields, and add the options of the query. */
     public JsonObjectReader fields() {
         JsonObjectReader fields = body.size() == 0 ? JsonObjectReader.of(null) : JsonObjectReader.of(json());
-        HttpRoute route = route();
-        return route.dialect() == ApiDialect.REST ? fields.only(route.request()) : fields;
+        return dialect() == ApiDialect.REST ? route().options().merge(query(), fields) : fields;
     }
 
     @Override
