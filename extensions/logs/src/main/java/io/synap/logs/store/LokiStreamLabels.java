@@ -52,6 +52,17 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
     private static final List<String> HOST_ATTRIBUTES = List.of("host.name", "hostname", "host");
     private static final List<String> FILE_ATTRIBUTES = List.of("log.file.name");
 
+    /** By the labels that Grafana's agents give them. */
+    private static final Map<String, String> KUBERNETES_ATTRIBUTES = Map.of(
+            "namespace",
+            "k8s.namespace.name",
+            "pod",
+            "k8s.pod.name",
+            "container",
+            "k8s.container.name",
+            "node_name",
+            "k8s.node.name");
+
     /**
      * A {@link RawLogLine#stream} that also tells which attributes are labels: their names follow the id, each after a line feed.
      * A name has a tab and a value after it if the attribute of that name has another value.
@@ -102,7 +113,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         return (name.length == 0 || Character.isDigit(name[0]) ? "key_" : "") + new String(name);
     }
 
-    /** The labels of the sender, or else the source and what the entry says about its service, host and file. */
+    /** The labels of the sender, or else the source and what the entry says about its service, host, file and pod. */
     public SortedMap<String, String> labelsOf(ParsedLogEntry entry, String source) {
         if (!labels.isEmpty()) {
             return labels;
@@ -116,6 +127,8 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         own.put(SERVICE, service.isEmpty() ? source : service);
         own.put("host", first(HOST_ATTRIBUTES, entry.fields()));
         own.put("filename", first(FILE_ATTRIBUTES, entry.fields()));
+        KUBERNETES_ATTRIBUTES.forEach(
+                (label, name) -> own.put(label, entry.fields().getOrDefault(name, "")));
         own.values().removeIf(String::isEmpty);
         return Collections.unmodifiableSortedMap(own);
     }

@@ -5,10 +5,13 @@ import static io.synap.server.extension.logs.ShipperFixture.bodies;
 import static io.synap.server.extension.logs.ShipperFixture.path;
 import static io.synap.server.extension.logs.ShipperFixture.records;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogServerFixture.Answer;
+import java.net.URLEncoder;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -56,6 +59,47 @@ class BulkAndGelfTest {
         assertThat(server.get(base).ok().at("/version/number").asText()).startsWith("8.");
         assertThat(server.post(base + "/_bulk", "{\"index\":{}}\n{}\n\n").text())
                 .isEqualTo("{\"took\":0,\"errors\":false,\"items\":[{\"index\":{\"status\":201}}]}");
+    }
+
+    @Test
+    void levelInTheLineWinsOverTheOutputStreamOfAContainer() {
+        server.post(path(project) + "/gelf", """
+            {"_container_id":"ab","level":6,"short_message":"{\\"level\\":\\"error\\",\\"msg\\":\\"failed\\"}"}
+            {"_container_id":"ab","level":3,"short_message":"INFO started"}
+            {"_container_id":"ab","level":3,"short_message":"no such file"}
+            {"level":4,"short_message":"INFO is the level of this logger"}
+            """).ok();
+        server.post(path(project) + "/_bulk", """
+            {"index":{}}
+            {"message":"ERROR failed","priority":"info","timereported":"2026-03-01T10:00:00Z"}
+            """).ok();
+        server.post(path(project) + "/logs", """
+            <30>Mar  1 10:00:00 web1 ab12[7]: ERROR failed
+            <27>Mar  1 10:00:00 web1 ab12[7]: INFO started
+            """).ok();
+
+        assertThat(records(project, 7))
+                .map(each -> each.path("level").asText())
+                .containsExactly("error", "info", "error", "warn", "error", "error", "info");
+    }
+
+    @Test
+    void kubernetesMetadataBecomesLabels() {
+        String documents = """
+            {"log":"a","kubernetes":{"namespace_name":"shop","pod_name":"p1","container_name":"c","labels":{"app":"till"}}}
+            {"message":"b","kubernetes":{"pod_namespace":"shop","pod_name":"p2","container_name":"till","pod_labels":null}}
+            {"message":"c","kubernetes":{"namespace":"shop","pod":{"name":"p3"},"labels":{"app_kubernetes_io/name":"till"}}}
+            """;
+        server.post(path(project) + "/_bulk", documents.replaceAll("(?m)^", "{\"index\":{}}\n"))
+                .ok();
+
+        assertThat(records(project, 3))
+                .map(each -> at(each, "/attributes/k8s.namespace.name /attributes/app"))
+                .containsOnly(List.of("shop", "till"));
+        String query = URLEncoder.encode("{namespace=\"shop\",service_name=\"till\"}", UTF_8);
+        Eventually.until(() -> server.get("/loki/api/v1/label/pod/values?query=" + query, "x-scope-orgid", project)
+                .text()
+                .contains("[\"p1\",\"p2\",\"p3\"]"));
     }
 
     @Test

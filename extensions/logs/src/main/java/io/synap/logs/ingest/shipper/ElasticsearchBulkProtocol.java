@@ -109,6 +109,11 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         LogAttributeCollector attributes = new LogAttributeCollector();
         attributes.put("index", action.index());
         long timeNanos = text.contains(RSYSLOG_TIME) ? readRsyslog(json, attributes) : 0;
+        if (text.contains("\"kubernetes\":{") && KubernetesMetadata.read(json, attributes)) {
+            // Each container has its own format, and "log" is one line of its output.
+            return new RawLogLine(
+                    text, attributes.fingerprint(), timeNanos, attributes.map(), !text.contains("\"log\":\""));
+        }
         return new RawLogLine(text, action.index(), timeNanos, attributes.map(), true);
     }
 
@@ -120,7 +125,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
             if (time == null || priority == null) {
                 return 0;
             }
-            attributes.put("level", priority.text());
+            attributes.put("default_level", priority.text());
             return EpochNanos.of(time);
         } catch (SynapException otherTemplate) {
             return 0;

@@ -40,6 +40,7 @@ public final class GelfDecoder {
     static RawLogLine decode(LazyJsonValue message) {
         String summary = "";
         String full = "";
+
         long timeNanos = 0;
         LogAttributeCollector attributes = new LogAttributeCollector();
         for (LazyJsonValue each : message.members()) {
@@ -59,9 +60,15 @@ public final class GelfDecoder {
         if (summary.isEmpty() && full.isEmpty()) {
             throw malformed("the message has no short_message");
         }
+        String level = attributes.get("level");
+        // Docker's driver sends 6 for all standard output, and 3 for all standard error.
+        boolean isDocker = !attributes.get("container_id").isEmpty() && (level.equals("info") || level.equals("error"));
+        if (isDocker) {
+            attributes.rename("level", "default_level");
+        }
         // The full message usually repeats the short one, before a stack trace.
         String text = full.isEmpty() ? summary : full.startsWith(summary) ? full : summary + "\n" + full;
-        String stream = attributes.get("host") + " " + attributes.get("container_name");
+        String stream = attributes.get("host") + " " + attributes.get("container_name") + (isDocker ? " " + level : "");
         return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), false);
     }
 

@@ -27,6 +27,13 @@ public final class LogAttributeCollector {
         }
     }
 
+    void rename(String name, String other) {
+        String value = all.remove(name);
+        if (value != null) {
+            all.put(other, value);
+        }
+    }
+
     void putAll(LogAttributeCollector others) {
         others.all.forEach(this::put);
     }
