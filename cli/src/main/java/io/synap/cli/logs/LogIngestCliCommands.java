@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 /** The commands that ingest lines into a project. Stateless. */
 final class LogIngestCliCommands {
     private static final CliParameter<Path> FILE =
-            CliParameter.file("FILE", "", "The log, also with gzip; - for standard input.");
+            CliParameter.file("FILE", "", "A log, or a JSON or CSV export, also with gzip; - for standard input.");
     private static final CliParameter<String> NAME =
             CliParameter.text("--name TEXT", "", "Name of the file in the project.");
     private static final CliParameter<Boolean> NO_WAIT =
@@ -62,7 +62,10 @@ final class LogIngestCliCommands {
                         NAME,
                         NO_WAIT)
                 .runs(LogIngestCliCommands::upload);
-        logs.command("send", "Send the lines of standard input as they come.", LogProjectCliCommands.PROJECT)
+        logs.command(
+                        "send",
+                        "Send the lines of standard input as they come. For a JSON or CSV export, use 'upload'.",
+                        LogProjectCliCommands.PROJECT)
                 .with(
                         CliParameter.text("--source ID", "source", "Source under which they count.")
                                 .withDefault("stdin"),
@@ -94,6 +97,7 @@ final class LogIngestCliCommands {
                         stored,
                         stored.get("status").text() + ", " + stored.get("lines").integer() + " lines, id "
                                 + stored.get("id").text());
+        stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));
         return ExitCodes.OK;
     }
 

@@ -87,7 +87,9 @@ public final class LogProjectCliCommands {
         files.command("list", "List the files of a project, the newest first.", PROJECT, SEARCH, DELETED)
                 .lists(
                         "logs.list_files",
-                        new TableColumns("id", "name", "status", "bytes", "lines").instant("created", "created_ms"));
+                        new TableColumns("id", "name", "status", "bytes", "lines")
+                                .instant("created", "created_ms")
+                                .column("warnings"));
         files.command("show", "Show a file with the progress of its upload.", PROJECT, id)
                 .calls("logs.get_file", result());
         files.command(

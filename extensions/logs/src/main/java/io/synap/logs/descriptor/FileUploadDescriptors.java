@@ -22,6 +22,7 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 
 /** The commands and fields of uploaded files. Immutable. */
 public final class FileUploadDescriptors {
@@ -30,6 +31,8 @@ public final class FileUploadDescriptors {
     static final Field ENDED_MS = integer("ended_ms", "When the upload ended.");
     public static final Field WAIT = flag("wait", "Reply when the file is mined, or with 202 after 60 seconds.");
 
+    private static final Field WARNINGS =
+            array("warnings", JsonType.STRING, "What was not understood or is not stored, as sentences.");
     private static final FieldSchema LOG_FILE_TYPE = type(
             "LogFile",
             ID,
@@ -44,7 +47,7 @@ public final class FileUploadDescriptors {
             FORMATS,
             PROBLEMS,
             LogCommandFields.CREATED_MS,
-            optional(ENDED_MS, LogCommandFields.DELETED_MS));
+            optional(WARNINGS, ENDED_MS, LogCommandFields.DELETED_MS));
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 
@@ -60,7 +63,10 @@ public final class FileUploadDescriptors {
                     .body(CommandRoute.Body.STREAM)
                     .status(201));
     public static final CommandSpec LIST_FILES = ALL.read("logs.list_files", "Lists the files of a project.")
-            .takes(optional(DELETED), filters(LOG_FILE_TYPE.except(PROJECT, ENTRIES, FORMATS, PROBLEMS)), LIST_OPTIONS)
+            .takes(
+                    optional(DELETED),
+                    filters(LOG_FILE_TYPE.except(PROJECT, ENTRIES, FORMATS, PROBLEMS, WARNINGS)),
+                    LIST_OPTIONS)
             .answers(LogCommandFields.pageOf(LOG_FILE_TYPE, "The files."))
             .at(CommandRoute.get(PROJECT_PATH + "/files"));
     public static final CommandSpec GET_FILE = ALL.read(

@@ -1,6 +1,7 @@
 package io.synap.logs.store;
 
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The worker's progress in a source or a file. Immutable.
@@ -13,6 +14,8 @@ import java.util.Map;
  * @param position that of its last {@link RawLineBatch} with one
  * @param ended whether its last batch is processed
  * @param parsers what the parser of each stream has learned, by a hash of the stream
+ * @param untimedEntries how many entries had no time
+ * @param firstStreamId of its first event in the records; null if that is not known
  */
 public record LogSourceProgress(
         String source,
@@ -25,15 +28,29 @@ public record LogSourceProgress(
         long lastMillis,
         String position,
         boolean ended,
-        Map<String, String> parsers) {
+        Map<String, String> parsers,
+        long untimedEntries,
+        @Nullable String firstStreamId) {
     /** A source that has delivered nothing. */
     public static LogSourceProgress none(String source) {
-        return new LogSourceProgress(source, 0, 0, 0, Map.of(), Map.of(), 0, 0, "", false, Map.of());
+        return new LogSourceProgress(source, 0, 0, 0, Map.of(), Map.of(), 0, 0, "", false, Map.of(), 0, null);
     }
 
     /** Only the worker needs them. */
     LogSourceProgress withoutParsers() {
         return new LogSourceProgress(
-                source, lines, entries, bytes, problems, formats, firstMillis, lastMillis, position, ended, Map.of());
+                source,
+                lines,
+                entries,
+                bytes,
+                problems,
+                formats,
+                firstMillis,
+                lastMillis,
+                position,
+                ended,
+                Map.of(),
+                untimedEntries,
+                firstStreamId);
     }
 }

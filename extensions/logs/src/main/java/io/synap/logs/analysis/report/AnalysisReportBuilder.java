@@ -38,6 +38,7 @@ final class AnalysisReportBuilder {
     private final Map<String, List<String>> correctedIds;
 
     private final Map<String, PatternClassification> classified = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
     private final LogRecordCounter tally = new LogRecordCounter();
     private final BottleneckDetector bottlenecks;
     private final AnomalyDetector anomalies;
@@ -60,6 +61,11 @@ final class AnalysisReportBuilder {
         Found counted = tally.counts(record.patternId()) ? record : record.withPattern("");
         anomalies.add(counted);
         correlations.add(counted);
+    }
+
+    /** Adds a sentence about the input to the summary. */
+    void warn(String sentence) {
+        warnings.add(sentence);
     }
 
     long lines() {
@@ -119,7 +125,7 @@ final class AnalysisReportBuilder {
     }
 
     private List<String> omissions(BottleneckDetector.Result durations) {
-        List<String> omissions = new ArrayList<>();
+        List<String> omissions = new ArrayList<>(warnings);
         if (tally.uncounted > 0) {
             omissions.add(tally.uncounted + " records have none of the first " + LogRecordCounter.PATTERNS_MAX
                     + " patterns, and no anomalies or correlations of theirs were looked for.");

@@ -91,13 +91,18 @@ final class LogAnalysisAttempt {
         FilteredLogScan.Progress inTime = FilteredLogScan.Progress.within(TIME_MAX);
         AnalysisReportBuilder reportAccumulator;
         boolean isWhole;
+        AnalysedFiles files = new AnalysedFiles(store, rooms, scope);
         if (scope.room().isEmpty()) {
             ObjectNode filters = scope.filters().deepCopy();
             FilteredLogScan records = new FilteredLogScan(
                     store, rooms.project(), scope.file().isEmpty() ? filters : filters.put("source", scope.file()));
             reportAccumulator = new AnalysisReportBuilder(store, rooms.project(), records.patterns());
             isWhole = records.forEach(
-                    reportAccumulator::add, share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
+                    record -> {
+                        files.add(record.source(), record.entry().lines());
+                        reportAccumulator.add(record);
+                    },
+                    share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
         } else {
             ZoneId zone = ZoneId.of(store.metadata().project(rooms.project()).timeZone());
             RoomPatternMiner lines = new RoomPatternMiner(rooms, scope, zone);
@@ -119,7 +124,7 @@ final class LogAnalysisAttempt {
         if (isLate) {
             return Optional.of(reportAccumulator.result(shareThere, "not all lines have arrived or were processed"));
         }
-        return Optional.of(scope.file().isEmpty() ? reportAccumulator.result(1, null) : ofFile(reportAccumulator));
+        return Optional.of(files.result(reportAccumulator));
     }
 
     private boolean read(double share) {
@@ -135,14 +140,5 @@ final class LogAnalysisAttempt {
         }
         double stored = rooms.records().info().length();
         return stored / Math.max(1, stored + rooms.backlog().length());
-    }
-
-    private Result ofFile(AnalysisReportBuilder reportAccumulator) {
-        UploadedFileMetadata file = scope.storedFile(store, rooms.project());
-        if (scope.filters().isEmpty() && reportAccumulator.lines() < file.lines()) {
-            return reportAccumulator.result(
-                    reportAccumulator.lines() / (double) file.lines(), "the retention has removed lines of the file");
-        }
-        return reportAccumulator.result(1, file.error().isEmpty() ? null : "the upload has failed: " + file.error());
     }
 }

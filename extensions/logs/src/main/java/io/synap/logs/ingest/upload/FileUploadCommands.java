@@ -17,7 +17,6 @@ import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.descriptor.FileUploadDescriptors;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningControlMessage;
 import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.protocol.error.ErrorCode;
@@ -293,14 +292,10 @@ public final class FileUploadCommands {
             return stored.get();
         });
         long committed = rooms.checkpoint().inputOffset();
-        Map<String, LogSourceProgress> states = files.isEmpty() ? Map.of() : rooms.sources();
+        UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
         return files.stream()
                 .map(file -> UploadedFileStatus.of(
-                        file,
-                        uploads.get(file.id()),
-                        isPrimary.getAsBoolean(),
-                        committed,
-                        states.getOrDefault(file.id(), LogSourceProgress.none(file.id()))))
+                        file, uploads.get(file.id()), isPrimary.getAsBoolean(), committed, warnings))
                 .toList();
     }
 

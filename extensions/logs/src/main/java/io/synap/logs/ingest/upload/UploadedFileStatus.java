@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A file with its progress. Immutable. */
-record UploadedFileStatus(UploadedFileMetadata file, String status, LogSourceProgress state) {
+record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFileWarnings warnings) {
     private static final String RECEIVING = "receiving";
     private static final String PROCESSING = "processing";
     private static final String COMPLETED = "completed";
@@ -37,28 +37,33 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, LogSourcePro
             @Nullable LogFileUpload upload,
             boolean isPrimary,
             long committed,
-            LogSourceProgress state) {
+            UploadedFileWarnings warnings) {
         if (file.endedMillis() != 0) {
             String status = committed > file.lastOffset() ? COMPLETED : PROCESSING;
-            return new UploadedFileStatus(file, file.error().isEmpty() ? status : FAILED, state);
+            return new UploadedFileStatus(file, file.error().isEmpty() ? status : FAILED, warnings);
         }
         if (upload != null) {
-            return new UploadedFileStatus(file.ended(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, state);
+            return new UploadedFileStatus(file.ended(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, warnings);
         }
         return isPrimary
                 ? new UploadedFileStatus(
                         file.ended(0, 0, -1, "the server has stopped or could not write during the upload", 0),
                         FAILED,
-                        state)
-                : new UploadedFileStatus(file, RECEIVING, state);
+                        warnings)
+                : new UploadedFileStatus(file, RECEIVING, warnings);
+    }
+
+    LogSourceProgress state() {
+        return warnings.state(file);
     }
 
     /** After a crash only the worker knows how many were kept. */
     long lines() {
-        return Math.max(file.lines(), state.lines());
+        return Math.max(file.lines(), state().lines());
     }
 
     ObjectNode json() {
+        LogSourceProgress state = state();
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", file.id())
                 .put("project", file.project())
@@ -71,6 +76,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, LogSourcePro
                 .put("created_ms", file.createdMillis());
         json.set("formats", SnakeCaseJson.tree(state.formats()));
         json.set("problems", SnakeCaseJson.tree(state.problems()));
+        warnings.all(file).forEach(each -> json.withArrayProperty("warnings").add(each));
         if (!file.error().isEmpty()) {
             json.put("error", file.error());
         }

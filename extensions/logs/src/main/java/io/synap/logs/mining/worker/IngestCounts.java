@@ -9,6 +9,7 @@ final class IngestCounts {
     long lines;
     long entries;
     long bytes;
+    long untimedEntries;
     final Map<String, Long> problems = new TreeMap<>();
     final Map<String, Long> formats = new TreeMap<>();
 
@@ -30,6 +31,7 @@ final class IngestCounts {
         lines += other.lines;
         entries += other.entries;
         bytes += other.bytes;
+        untimedEntries += other.untimedEntries;
         other.problems.forEach((name, count) -> problems.merge(name, count, Long::sum));
         other.formats.forEach((name, count) -> formats.merge(name, count, Long::sum));
         return this;

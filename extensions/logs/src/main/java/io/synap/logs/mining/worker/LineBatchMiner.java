@@ -107,6 +107,7 @@ final class LineBatchMiner {
             return;
         }
         tally.entries++;
+        tally.untimedEntries += entry.timeNanos() == 0 ? 1 : 0;
         tally.formats.merge(entry.format(), 1L, Long::sum);
         if (entry.format().equals(ParsedLogEntry.UNPARSED)) {
             count(IngestProblem.UNPARSED, entry.lines());

@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A source or a file of a project: its counts, and a parser for each of its streams. Confined to one thread at a time. */
 final class LogSourceParseState {
@@ -29,6 +30,7 @@ final class LogSourceParseState {
     private long lastMillis;
     private String position;
     private boolean ended;
+    private @Nullable String firstStreamId;
 
     LogSourceParseState(LogSourceProgress state) {
         id = state.source();
@@ -38,6 +40,8 @@ final class LogSourceParseState {
         lastMillis = state.lastMillis();
         position = state.position();
         ended = state.ended();
+        tally.untimedEntries = state.untimedEntries();
+        firstStreamId = state.firstStreamId();
     }
 
     /** Parses lines of one stream. */
@@ -57,7 +61,8 @@ final class LogSourceParseState {
         return entries;
     }
 
-    void processed(RawLineBatch batch, IngestCounts counts, long receivedMillis) {
+    void processed(RawLineBatch batch, IngestCounts counts, long receivedMillis, String streamId) {
+        firstStreamId = tally.lines == 0 ? streamId : firstStreamId;
         tally.add(counts);
         firstMillis = firstMillis == 0 ? receivedMillis : firstMillis;
         lastMillis = receivedMillis;
@@ -107,6 +112,8 @@ final class LogSourceParseState {
                 lastMillis,
                 position,
                 ended,
-                saved);
+                saved,
+                tally.untimedEntries,
+                firstStreamId);
     }
 }

@@ -252,7 +252,7 @@ final class ProjectLogConsumer {
                     miner.records,
                     remineOffset < 0 ? miner.firstOfPatterns.toString() : "");
         }
-        source.processed(batch, miner.tally, receivedMillis);
+        source.processed(batch, miner.tally, receivedMillis, event.streamId());
         total.add(miner.tally);
         counters.processed.add(miner.tally.lines);
         keep(batch.source(), source);

@@ -1,0 +1,72 @@
+package io.synap.logs.analysis.report;
+
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.ingest.upload.UploadedFileWarnings;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** What an analysis must say about the uploaded files in its scope. Confined to one thread. */
+final class AnalysedFiles {
+    private static final int NAMED_FILES_MAX = 5;
+
+    private final LogProjectStore store;
+    private final LogProjectRooms rooms;
+    private final LogAnalysisScope scope;
+    private final List<UploadedFileMetadata> files;
+    /** By the id of the file. */
+    private final Map<String, Long> linesRead = new HashMap<>();
+
+    AnalysedFiles(LogProjectStore store, LogProjectRooms rooms, LogAnalysisScope scope) {
+        this.store = store;
+        this.rooms = rooms;
+        this.scope = scope;
+        files = store.metadata().list(UploadedFileMetadata.KIND, rooms.project()).stream()
+                .filter(file -> file.deletedMillis() == 0 && scope.room().isEmpty())
+                .toList();
+        files.forEach(file -> linesRead.put(file.id(), 0L));
+    }
+
+    void add(String source, int lines) {
+        linesRead.computeIfPresent(source, (_, before) -> before + lines);
+    }
+
+    /** The result after all stored records were read. */
+    LogAnalysisAttempt.Result result(AnalysisReportBuilder report) {
+        long retentionMillis = store.metadata().project(rooms.project()).retentionMillis();
+        long expiredMillis = retentionMillis == 0 ? 0 : store.nowMillis() - retentionMillis;
+        UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
+        List<String> sentences = new ArrayList<>();
+        List<String> reasons = new ArrayList<>();
+        long missing = 0;
+        for (UploadedFileMetadata file : files) {
+            long read = linesRead.getOrDefault(file.id(), 0L);
+            boolean isNamed = file.id().equals(scope.file())
+                    || file.id().equals(scope.filters().path("source").asText());
+            boolean isExpected =
+                    scope.file().isEmpty() && scope.filters().isEmpty() && file.createdMillis() > expiredMillis;
+            if (read > 0) {
+                warnings.ofParsing(file).forEach(each -> sentences.add(file.name() + ": " + each));
+            }
+            if ((read > 0 || isNamed || isExpected) && warnings.hasLostRecords(file)) {
+                missing += scope.filters().isEmpty() ? Math.max(0, file.lines() - read) : 0;
+                reasons.add("the retention has removed lines of the file " + file.name());
+            } else if ((read > 0 || isNamed) && !file.error().isEmpty()) {
+                reasons.add("the upload has failed: " + file.error() + " (" + file.name() + ")");
+            }
+        }
+        sentences.stream().limit(NAMED_FILES_MAX).forEach(report::warn);
+        if (sentences.size() > NAMED_FILES_MAX) {
+            report.warn("The list of files has further warnings.");
+        }
+        String partial = reasons.stream().limit(NAMED_FILES_MAX).collect(Collectors.joining("; "))
+                + (reasons.size() > NAMED_FILES_MAX ? "; further files are incomplete" : "");
+        return report.result(
+                missing == 0 ? 1 : report.lines() / (double) (report.lines() + missing),
+                reasons.isEmpty() ? null : partial);
+    }
+}
