@@ -203,8 +203,9 @@ class Calls:
     @staticmethod
     def _tries_again(call: Call, error: SynapError) -> bool:
         if error.code == "LEADER_LOST":
-            # The server has repeated what it could. A numbered write would be executed after later ones.
-            return call.can_be_repeated and not call.number
+            # The server has repeated what it could. A write would be executed after later ones.
+            # A group membership that is renewed too late expires again.
+            return call.name in READS or call.name in ("group.heartbeat", "group.join")
         if call.in_doubt or call.name.startswith("subscription."):
             return error.retry_is_safe
         return error.code in _TEMPORARY

@@ -49,6 +49,11 @@ class CallTest(ClientTest):
         with self.fails(IndeterminateError, "LEADER_LOST"):
             self.distant.queues.publish(self.name, "a")
 
+    def test_idempotent_write_is_not_repeated_after_later_writes(self) -> None:
+        self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"LEADER_LOST")
+        with self.fails(IndeterminateError, "LEADER_LOST"):
+            self.distant.command("queue.pause", queue=self.name)
+
     def test_member_without_a_leader_is_left_for_the_next_address(self) -> None:
         self.proxy.renamed_error = (b"QUEUE_NOT_FOUND", b"NO_LEADER")
         client = self.closing(Synap([self.proxy.url, self.server.url], timeout=LIMIT, backoff=BACKOFF))

@@ -177,7 +177,7 @@ export class Calls implements LinkUser {
       return call.finish(undefined, answer.payload);
     }
     const error = errorOf(answer);
-    if (error.code === 'LEADER_LOST' && call.number && this.#link.settings.transport !== 'http') {
+    if (error.code === 'LEADER_LOST' && isOrdered(call) && this.#link.settings.transport !== 'http') {
       // The server has repeated what it could. This write would be executed after later ones.
       return this.#fail(call, error.code, error.message);
     }
@@ -212,6 +212,11 @@ export class Calls implements LinkUser {
   #fail(call: Call, code: string, message: string, cause?: unknown): void {
     call.finish(unanswered(code, message, inDoubt(call), cause));
   }
+}
+
+/** Whether a repeat must not follow later writes. A group membership that is renewed too late expires again. */
+function isOrdered(call: Call): boolean {
+  return !READS.test(call.command) && !/^group\.(heartbeat|join)$/.test(call.command);
 }
 
 function inDoubt(call: Call): boolean {

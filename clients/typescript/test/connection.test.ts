@@ -244,5 +244,7 @@ test('a write that the member could not repeat is not repeated', async () => {
   const [synap, proxy] = await proxied({ transport: 'websocket' });
   proxy.renameError('QUEUE_NOT_FOUND', 'LEADER_LOST');
   expect(await failure(synap.queues.publish(name(), 1))).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
+  const paused = await failure(synap.command('queue.pause', { queue: name() }));
+  expect(paused).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
   expect(proxy.accepted).toBe(1);
 });

@@ -35,7 +35,7 @@ final class ClientKvCommands {
     /** A second attempt could not return the value, because it is already deleted. */
     static final Command GET_DELETE = Command.once("kv.getdel");
     /** A second attempt returns the same value and sets a slightly later deadline. */
-    static final Command GET_EXPIRE = Command.repeatable("kv.getex");
+    static final Command GET_EXPIRE = Command.idempotent("kv.getex");
     /** These read one key to write another. The server does not accept session numbers for them. */
     static final Command RENAME = Command.once("key.rename");
 

@@ -54,8 +54,8 @@ public final class Logs {
     private static final Command KNOWLEDGE_LIST = Command.repeatable("logs.knowledge.list");
     private static final Command KNOWLEDGE_SUGGEST = Command.repeatable("logs.knowledge.suggest");
     private static final Command KNOWLEDGE_VOTE = Command.once("logs.knowledge.vote");
-    private static final Command EXPLAIN = Command.once("logs.explain");
-    private static final Command CHAT = Command.once("logs.chat");
+    private static final Command EXPLAIN = Command.repeatable("logs.explain");
+    private static final Command CHAT = Command.repeatable("logs.chat");
     private static final Command CONTEXT = Command.repeatable("logs.context");
     private static final Command CREATE_TICKET = Command.once("logs.create_ticket");
     private static final Command LIST_TICKETS = Command.repeatable("logs.list_tickets");

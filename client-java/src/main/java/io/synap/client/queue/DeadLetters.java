@@ -26,7 +26,7 @@ public final class DeadLetters<T> {
     private static final Command GET = Command.repeatable("queue.deadget");
     private static final Command REDRIVE = Command.once("queue.redrive");
     private static final Command REDRIVE_STATE = Command.repeatable("queue.redrivestate");
-    private static final Command REDRIVE_STOP = Command.repeatable("queue.redrivestop");
+    private static final Command REDRIVE_STOP = Command.idempotent("queue.redrivestop");
     private static final Command REMOVE = Command.once("queue.remove");
     private static final Command PURGE = Command.once("queue.purge");
 

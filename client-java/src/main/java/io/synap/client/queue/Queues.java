@@ -42,15 +42,15 @@ import java.util.concurrent.Flow;
  * and MESSAGE_NOT_FOUND when settling.
  */
 public final class Queues<T> {
-    private static final Command CREATE = Command.repeatable("queue.create");
+    private static final Command CREATE = Command.idempotent("queue.create");
     private static final Command CREATE_NEW = Command.once("queue.create");
     private static final Command DELETE = Command.once("queue.delete");
     private static final Command LIST = Command.repeatable("queue.list");
     private static final Command LENGTH = Command.repeatable("queue.len");
     private static final Command STATS = Command.repeatable("queue.stats");
     private static final Command PURGE = Command.once("queue.purge");
-    private static final Command PAUSE = Command.repeatable("queue.pause");
-    private static final Command RESUME = Command.repeatable("queue.resume");
+    private static final Command PAUSE = Command.idempotent("queue.pause");
+    private static final Command RESUME = Command.idempotent("queue.resume");
     private static final Command MESSAGES = Command.repeatable("queue.messages");
     private static final Command PEEK = Command.repeatable("queue.peek");
     private static final Command PUBLISH = Command.inSession("queue.publish");

@@ -9,7 +9,7 @@ final class ClientRoomCommands {
     // Rooms. Commands that create or remove something return whether they did, so a retry could return a wrong
     // result.
     static final Command CREATE = Command.once("stream.create");
-    static final Command GET_OR_CREATE = Command.repeatable("stream.get_or_create");
+    static final Command GET_OR_CREATE = Command.idempotent("stream.get_or_create");
     static final Command DELETE = Command.once("stream.delete");
     static final Command ROOMS = Command.repeatable("stream.rooms");
     static final Command INFO = Command.repeatable("stream.info");
@@ -26,7 +26,7 @@ final class ClientRoomCommands {
 
     // Shared groups.
     static final Command SHARED_LIST = Command.repeatable("stream.groups");
-    static final Command SHARED_CREATE = Command.repeatable("stream.group_create");
+    static final Command SHARED_CREATE = Command.idempotent("stream.group_create");
     static final Command SHARED = Command.repeatable("stream.group");
     static final Command SHARED_DELETE = Command.once("stream.group_delete");
     static final Command RECEIVE = Command.once("stream.receive");
@@ -39,7 +39,7 @@ final class ClientRoomCommands {
     static final Command DEAD_GET = Command.repeatable("stream.deadget");
     static final Command REDRIVE = Command.once("stream.redrive");
     static final Command REDRIVE_STATE = Command.repeatable("stream.redrive_state");
-    static final Command REDRIVE_STOP = Command.repeatable("stream.redrive_stop");
+    static final Command REDRIVE_STOP = Command.idempotent("stream.redrive_stop");
     static final Command PURGE = Command.once("stream.purge");
 
     // Exclusive groups. Joining, heartbeats and resets have the same effect twice.

@@ -17,26 +17,33 @@ public final class Command {
     private final String name;
     private final byte[] encoded;
     private final Retry retry;
+    private final boolean ordered;
 
-    private Command(String name, Retry retry) {
+    private Command(String name, Retry retry, boolean ordered) {
         this.name = name;
         this.encoded = Frames.command(name);
         this.retry = retry;
+        this.ordered = ordered;
     }
 
-    /** A command that only reads or has the same effect twice. */
+    /** A command that only reads, or whose repeat is harmless also after later writes. */
     public static Command repeatable(String name) {
-        return new Command(name, Retry.FREELY);
+        return new Command(name, Retry.FREELY, false);
+    }
+
+    /** A write that has the same effect twice, unless a later write lies between the attempts. */
+    public static Command idempotent(String name) {
+        return new Command(name, Retry.FREELY, true);
     }
 
     /** A command that changes data and that the server executes once within a session. */
     public static Command inSession(String name) {
-        return new Command(name, Retry.IN_SESSION);
+        return new Command(name, Retry.IN_SESSION, true);
     }
 
     /** A command that changes data and is never retried. */
     public static Command once(String name) {
-        return new Command(name, Retry.NEVER);
+        return new Command(name, Retry.NEVER, true);
     }
 
     /** For example "kv.set". */
@@ -46,6 +53,11 @@ public final class Command {
 
     public Retry retry() {
         return retry;
+    }
+
+    /** Whether a repeat must not follow later writes of the connection. */
+    public boolean isOrdered() {
+        return ordered;
     }
 
     /** The encoded name. The array must not be modified. */

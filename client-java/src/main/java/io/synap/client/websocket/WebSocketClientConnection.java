@@ -2,7 +2,6 @@ package io.synap.client.websocket;
 
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
-import io.synap.client.transport.Command;
 import io.synap.client.wire.BadFrameException;
 import io.synap.client.wire.Frames;
 import io.synap.client.wire.WireEvent;
@@ -153,7 +152,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         OutboundClientCall flight = inFlight.remove(id);
         if (flight != null
                 && reason.is(ErrorCode.LEADER_LOST)
-                && flight.call.command().retry() == Command.Retry.FREELY) {
+                && !flight.call.command().isOrdered()) {
             owner.repeat(flight);
         } else if (flight != null) {
             owner.answered(flight);

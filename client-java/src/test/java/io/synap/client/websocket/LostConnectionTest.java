@@ -11,6 +11,7 @@ import io.synap.client.error.InvalidRequestException;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
+import io.synap.client.transport.Command;
 import io.synap.client.websocket.ScriptedServer.Script;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -92,11 +93,15 @@ final class LostConnectionTest {
         Script member = wire -> {
             wire.fail(wire.performHandshake().next().id(), "LEADER_LOST");
             wire.fail(wire.next().id(), "LEADER_LOST");
+            wire.fail(wire.next().id(), "LEADER_LOST");
             wire.answerAll();
         };
         try (ScriptedServer server = new ScriptedServer(member);
                 WebSocketTransport client = TransportFixtures.of(server)) {
             assertThat(TransportFixtures.failure(call(client, TransportFixtures.WRITE))
+                            .code())
+                    .isEqualTo("LEADER_LOST");
+            assertThat(TransportFixtures.failure(call(client, Command.idempotent("queue.pause")))
                             .code())
                     .isEqualTo("LEADER_LOST");
             assertThat(result(call(client, TransportFixtures.READ))).isEqualTo("done");

@@ -38,6 +38,10 @@ class RetryRulesTest {
         assertThat(commands).hasSizeGreaterThan(80);
         assertThat(commands).allSatisfy(command -> {
             RetrySafety allowed = CommandCatalogue.get(command.name()).retry();
+            if (CommandCatalogue.get(command.name()).writes() && !command.isOrdered()) {
+                // A membership that is renewed too late expires again.
+                assertThat(command.name()).isIn("group.join", "group.heartbeat");
+            }
             switch (command.retry()) {
                 case FREELY -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.FREELY);
                 case IN_SESSION -> assertThat(allowed).as(command.name()).isEqualTo(RetrySafety.IN_SESSION);
