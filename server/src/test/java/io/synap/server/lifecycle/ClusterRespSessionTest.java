@@ -27,7 +27,7 @@ class ClusterRespSessionTest {
 
     @BeforeAll
     void start(@TempDir Path folder) throws IOException {
-        cluster = new InProcessCluster(folder, "pubsub.notify_keyspace_events=Km");
+        cluster = new InProcessCluster(folder, "pubsub.notify_keyspace_events=Km", "auth.audit_room=audit");
     }
 
     @AfterAll
@@ -73,6 +73,37 @@ class ClusterRespSessionTest {
         call(reader, "PUBLISH __keyspace@0__:absent end");
         assertThat(onFollower.receive()).asString().endsWith("keymiss]");
         assertThat(onFollower.receive()).asString().endsWith("end]");
+    }
+
+    @Test
+    void eachFailedLoginOnAFollowerIsAuditedOnce() throws IOException {
+        String follower = cluster.followers().getFirst();
+        assertThatThrownBy(() -> cluster.socket(follower, "/ws", "wrong")).hasMessageContaining("Handshake");
+        for (String path : List.of("/kv/forwarded", "/cluster")) {
+            assertThat(cluster.request(follower, "GET", path, "", "wrong")
+                            .join()
+                            .statusCode())
+                    .isEqualTo(401);
+        }
+        assertThat(call(connect(follower), "AUTH wrong")).contains("WRONGPASS");
+        // Equal events are counted, and written in the order of their first one. So the count of this one is the last.
+        for (int i = 0; i < 2; i++) {
+            call(connect(follower), "AUTH last wrong");
+        }
+
+        Eventually.untilAskingRarely(() -> failedLogins("last") >= 2);
+
+        assertThat(failedLogins("")).isEqualTo(4);
+    }
+
+    private int failedLogins(String user) {
+        return cluster.call(cluster.leader(), "stream.read", "{'room':'audit','from':'first'}")
+                .path("data")
+                .valueStream()
+                .filter(each -> each.toString().contains("login.failed")
+                        && each.findPath("user_id").asText("").equals(user))
+                .mapToInt(each -> each.at("/data/count").asInt(1))
+                .sum();
     }
 
     @Test

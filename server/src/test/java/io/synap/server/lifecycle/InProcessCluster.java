@@ -151,6 +151,14 @@ final class InProcessCluster implements AutoCloseable {
 
     /** The data lines of server-sent events, after the confirmation. */
     Iterator<String> events(String name, String path, String key) {
+        Iterator<String> data = eventLines(name, path, key)
+                .filter(line -> line.startsWith("data:"))
+                .iterator();
+        assertThat(data.next()).contains("connected");
+        return data;
+    }
+
+    Stream<String> eventLines(String name, String path, String key) {
         Stream<String> lines = http.sendAsync(
                         to(name, path, key)
                                 .header("Accept", "text/event-stream")
@@ -159,14 +167,16 @@ final class InProcessCluster implements AutoCloseable {
                 .join()
                 .body();
         opened.add(lines);
-        Iterator<String> data = lines.filter(line -> line.startsWith("data:")).iterator();
-        assertThat(data.next()).contains("connected");
-        return data;
+        return lines;
     }
 
     CompletableFuture<HttpResponse<String>> request(String name, String method, String path, String json) {
+        return request(name, method, path, json, KEY);
+    }
+
+    CompletableFuture<HttpResponse<String>> request(String name, String method, String path, String json, String key) {
         return http.sendAsync(
-                to(name, path, KEY)
+                to(name, path, key)
                         .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -153,7 +154,38 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     }
 
     @Override
+    public Authenticator deferringAudit(Consumer<Runnable> failures) {
+        AuditLog deferred =
+                (type, user, address, details) -> failures.accept(() -> audit.record(type, user, address, details));
+        return new Authenticator() {
+            @Override
+            public ClientIdentity guest() {
+                return guest;
+            }
+
+            @Override
+            public ClientIdentity bearer(String credential, String address) {
+                return verifyBearer(credential, address, deferred);
+            }
+
+            @Override
+            public @Nullable ClientIdentity cachedLogin(String user, String password, String address) {
+                return AccountAuthenticator.this.cachedLogin(user, password, address);
+            }
+
+            @Override
+            public CompletionStage<ClientIdentity> login(String user, String password, String address) {
+                return verifyLater(user, password, address, deferred);
+            }
+        };
+    }
+
+    @Override
     public ClientIdentity bearer(String credential, String address) {
+        return verifyBearer(credential, address, audit);
+    }
+
+    private ClientIdentity verifyBearer(String credential, String address, AuditLog failures) {
         try {
             ClientIdentity client = client(credential, address);
             if (client.isValid()) {
@@ -161,7 +193,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             }
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
         } catch (SynapException refused) {
-            audit.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(refused.getMessage())));
+            failures.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(refused.getMessage())));
             throw refused;
         }
     }
@@ -223,10 +255,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     @Override
     public CompletionStage<ClientIdentity> login(String user, String password, String address) {
+        return verifyLater(user, password, address, audit);
+    }
+
+    private CompletionStage<ClientIdentity> verifyLater(
+            String user, String password, String address, AuditLog failures) {
         return passwordVerifier.run(address, () -> {
             // Of many requests that have waited for the same password, only the first one is slow.
             ClientIdentity known = cachedLogin(user, password, address);
-            return known == null ? verify(user, password, address) : known;
+            return known == null ? verify(user, password, address, failures) : known;
         });
     }
 
@@ -235,7 +272,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return passwordVerifier.run(address, () -> PasswordHash.matches(hash, password));
     }
 
-    private ClientIdentity verify(String name, String password, String address) {
+    private ClientIdentity verify(String name, String password, String address, AuditLog failures) {
         User user = directory.user(name);
         if (user == null || !user.enabled() || user.password().isEmpty()) {
             PasswordVerifier.verifyDummy(password);
@@ -243,7 +280,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             audit.record("login.succeeded", name, address, Map.of());
             return identity(user);
         }
-        audit.record(LOGIN_FAILED, name, address, Map.of());
+        failures.record(LOGIN_FAILED, name, address, Map.of());
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
     }
 

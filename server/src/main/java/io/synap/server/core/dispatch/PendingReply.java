@@ -151,6 +151,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return false;
     }
 
+    /** Whether a request is refused with this code before its session is looked up, so an earlier attempt may have been executed. */
+    public static boolean precedesDeduplication(ErrorCode code) {
+        return code.retryIsSafe() || code.httpStatus() == 401 || code == ErrorCode.NO_PERMISSION;
+    }
+
     /** The client as hooks describe it; null if none has needed that. */
     public @Nullable HookSession hookSession() {
         return hookSession;

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,11 @@ public interface Authenticator {
     /** The client with this name and password, if no password has to be verified on another thread; null if one has. */
     default @Nullable ClientIdentity identify(String user, String password, String address) {
         return isDefaultUser(user) ? bearer(password, address) : cachedLogin(user, password, address);
+    }
+
+    /** A view that passes the audit of each failed login to the caller, who runs it if the refusal is final. */
+    default Authenticator deferringAudit(Consumer<Runnable> failures) {
+        return this;
     }
 
     /** Who a client is that has sent no credentials. */

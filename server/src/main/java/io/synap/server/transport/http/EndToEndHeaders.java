@@ -3,6 +3,7 @@ package io.synap.server.transport.http;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
 import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpVersion;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,6 +29,13 @@ final class EndToEndHeaders {
             "x-synap-member-again");
 
     private EndToEndHeaders() {}
+
+    /** A gateway names the version in which it has received a request (RFC 9110, section 7.6.3). */
+    static String via(HttpVersion received) {
+        return received == HttpVersion.HTTP_2
+                ? "2 synap"
+                : received == HttpVersion.HTTP_1_0 ? "1.0 synap" : "1.1 synap";
+    }
 
     static void copy(MultiMap from, BiConsumer<String, String> to) {
         // The header Connection names further ones.

@@ -2,6 +2,7 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
@@ -29,9 +30,11 @@ final class HttpAuthenticator {
     private static final String SUBPROTOCOL = "synap.token.";
 
     private final Authenticator authenticator;
+    private final DataNode node;
     private final Executor loop;
 
-    HttpAuthenticator(Authenticator authenticator, Executor loop) {
+    HttpAuthenticator(Authenticator authenticator, DataNode node, Executor loop) {
+        this.node = node;
         this.authenticator = authenticator;
         this.loop = loop;
     }
@@ -44,6 +47,7 @@ final class HttpAuthenticator {
      * @param refused called with the reason otherwise
      */
     void identify(HttpServerExchange exchange, Runnable known, Consumer<Throwable> refused) {
+        exchange.loginAudit = null;
         CompletionStage<ClientIdentity> pending;
         try {
             pending = identify(exchange);
@@ -67,6 +71,13 @@ final class HttpAuthenticator {
         }));
     }
 
+    /** A follower's refusal is provisional: the leader checks a forwarded request again, and audits it. */
+    private Authenticator verifier(HttpServerExchange exchange) {
+        return node.isBehindLeader()
+                ? authenticator.deferringAudit(audit -> exchange.loginAudit = audit)
+                : authenticator;
+    }
+
     /** Returns null if the identity is set. */
     private @Nullable CompletionStage<ClientIdentity> identify(HttpServerExchange exchange) {
         exchange.connection.readSender(exchange.request().headers());
@@ -75,7 +86,8 @@ final class HttpAuthenticator {
         String sent = guest.isValid() ? null : exchange.request().getHeader(HeaderNames.AUTHORIZATION);
         if (sent == null) {
             String token = guest.isValid() ? null : token(exchange);
-            ClientIdentity anonymous = token == null ? guest : authenticator.bearer(token, exchange.clientAddress());
+            ClientIdentity anonymous =
+                    token == null ? guest : verifier(exchange).bearer(token, exchange.clientAddress());
             client.identity(anonymous);
             exchange.identity(anonymous);
             return null;
@@ -92,7 +104,7 @@ final class HttpAuthenticator {
             identified(
                     exchange,
                     sent,
-                    authenticator.bearer(sent.substring(BEARER.length()).strip(), exchange.clientAddress()));
+                    verifier(exchange).bearer(sent.substring(BEARER.length()).strip(), exchange.clientAddress()));
             return null;
         }
         if (!sent.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
@@ -126,14 +138,14 @@ final class HttpAuthenticator {
         String user = pair.substring(0, colon);
         String password = pair.substring(colon + 1);
         String host = exchange.clientAddress();
-        ClientIdentity known = authenticator.identify(user, password, host);
+        ClientIdentity known = verifier(exchange).identify(user, password, host);
         if (known != null) {
             identified(exchange, sent, known);
             return null;
         }
         // The permissions of the request before must not decide about this one while it waits.
         exchange.connection.client.identity(authenticator.guest());
-        return authenticator.login(user, password, host).thenApply(identity -> {
+        return verifier(exchange).login(user, password, host).thenApply(identity -> {
             loop.execute(() -> exchange.connection.client.identity(identity, sent));
             return identity;
         });

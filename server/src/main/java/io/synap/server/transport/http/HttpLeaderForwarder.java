@@ -3,8 +3,6 @@ package io.synap.server.transport.http;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.synap.protocol.command.CommandRoute;
-import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.LeaderRouter;
@@ -132,12 +130,7 @@ final class HttpLeaderForwarder {
                 } else {
                     LeaderRouter.open(
                             request(options(exchange, leader)),
-                            request -> send(
-                                    exchange,
-                                    request,
-                                    leader,
-                                    () -> pipe(exchange, request),
-                                    isRead(exchange) ? again : null),
+                            request -> send(exchange, request, leader, () -> pipe(exchange, request), again),
                             HttpClientRequest::reset,
                             again);
                 }
@@ -204,7 +197,7 @@ final class HttpLeaderForwarder {
         options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
         LeaderRouter.open(
                 request(options),
-                request -> send(exchange, request, leader, () -> sendBody(exchange, request), null),
+                request -> send(exchange, request, leader, () -> sendBody(exchange, request), again),
                 HttpClientRequest::reset,
                 again);
     }
@@ -292,7 +285,7 @@ final class HttpLeaderForwarder {
         if (request.authority() != null) {
             options.putHeader(HeaderNames.HOST, request.authority().toString());
         }
-        options.addHeader(HeaderNames.VIA, via(request.version()));
+        options.addHeader(HeaderNames.VIA, EndToEndHeaders.via(request.version()));
         options.putHeader(HeaderNames.MEMBER, leader.token());
         options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
         options.putHeader(HeaderNames.FORWARDED_PROTO, scheme(exchange));
@@ -304,6 +297,9 @@ final class HttpLeaderForwarder {
             replies.recorder.removeGeoHeaders(options.getHeaders());
         }
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
+        if (exchange.repeated) {
+            options.putHeader(HeaderNames.REPEAT, HeaderNames.TRUE);
+        }
         RequestSpan span = exchange.span();
         if (span != null) {
             options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
@@ -323,15 +319,8 @@ final class HttpLeaderForwarder {
         return options;
     }
 
-    /** A gateway names the version in which it has received a request (RFC 9110, section 7.6.3). */
-    private static String via(HttpVersion received) {
-        return received == HttpVersion.HTTP_2
-                ? "2 synap"
-                : received == HttpVersion.HTTP_1_0 ? "1.0 synap" : "1.1 synap";
-    }
-
     /** The body of another request would be dropped. */
-    private static boolean hasBody(HttpServerRequest request) {
+    static boolean hasBody(HttpServerRequest request) {
         return !request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD);
     }
 
@@ -343,18 +332,13 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
-    private static boolean isRead(HttpServerExchange exchange) {
-        CommandSpec command = exchange.route().spec();
-        return !hasBody(exchange.request()) && command.has(RedisCommandFlag.READONLY) && !command.mayWrite();
-    }
-
-    /** @param repeat sends the request to the next leader; null if that is not safe */
+    /** @param repeat sends the request to the next leader */
     private void send(
             HttpServerExchange exchange,
             HttpClientRequest request,
             Server leader,
             Supplier<Future<HttpClientResponse>> sending,
-            @Nullable Runnable repeat) {
+            Runnable repeat) {
         HttpServerRequest from = exchange.request();
         HttpServerResponse to = from.response();
 
@@ -404,10 +388,11 @@ final class HttpLeaderForwarder {
                         });
     }
 
-    private void unanswered(HttpServerExchange exchange, Throwable lost, @Nullable Runnable repeat) {
+    private void unanswered(HttpServerExchange exchange, Throwable lost, Runnable repeat) {
         // Those of an answer whose body has not arrived.
         exchange.request().response().headers().clear();
-        if (repeat != null) {
+        exchange.status(200);
+        if (exchange.dispatcher.routing.prepareRepeat(exchange)) {
             repeat.run();
         } else {
             refuse(exchange, lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
@@ -440,6 +425,7 @@ final class HttpLeaderForwarder {
         if (to.closed()) {
             return Future.failedFuture("the client has disconnected");
         }
+        exchange.loginAudit = null;
         exchange.status(from.statusCode());
         to.setStatusCode(from.statusCode());
         EndToEndHeaders.copy(from.headers(), to.headers()::add);
@@ -480,6 +466,7 @@ final class HttpLeaderForwarder {
         options.getHeaders()
                 .forEach((name, value) ->
                         head.append(name).append(": ").append(value).append("\r\n"));
+        exchange.loginAudit = null;
         TcpTunnel tunnel = new TcpTunnel(socket);
         tunnel.send(Unpooled.copiedBuffer(head.append("\r\n"), StandardCharsets.ISO_8859_1));
         ProtocolUpgrade upgrade = exchange.upgrade();

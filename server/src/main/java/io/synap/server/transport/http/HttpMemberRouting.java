@@ -2,14 +2,22 @@ package io.synap.server.transport.http;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
+import io.synap.protocol.command.RedisCommandFlag;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.LeaderForwardingPolicy;
+import io.synap.server.core.dispatch.CommandEnvelope;
+import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RequestRoute;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.transport.http.header.HeaderNames;
 import java.util.Objects;
 
-/** Decides which HTTP requests a follower serves itself, after a fence. Thread-safe. */
+/** Decides which HTTP requests a follower serves itself, after a fence, and which it repeats. Thread-safe. */
 record HttpMemberRouting(DataNode node) {
     boolean servesHere(HttpServerExchange exchange) {
         if (!LeaderForwardingPolicy.servesOwnClients(node) || exchange.connection.isFromMember()) {
@@ -24,6 +32,43 @@ record HttpMemberRouting(DataNode node) {
         boolean subscribes =
                 route.spec().has(CommandTrait.ON_MEMBER) && route.media().contains(HeaderNames.EVENTS.toString());
         return exchange.opensSocket || subscribes || LeaderForwardingPolicy.isMemberRead(node, route.spec());
+    }
+
+    /** Whether the body is read before it is forwarded, so that it can be sent again. Only a command envelope can have a number. */
+    boolean buffersBody(HttpServerExchange exchange) {
+        return LeaderForwardingPolicy.servesOwnClients(node)
+                && exchange.route().template().equals(ServerCommandDescriptors.COMMAND_ROUTE.template());
+    }
+
+    /** Returns whether a request whose reply was lost is safe to repeat. Concurrent HTTP requests have no order to keep. */
+    boolean prepareRepeat(HttpServerExchange exchange) {
+        if (!HttpLeaderForwarder.hasBody(exchange.request())) {
+            return isRead(exchange.route().spec());
+        }
+        if (!buffersBody(exchange) || exchange.body().length == 0) {
+            return false;
+        }
+        try {
+            JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
+            exchange.repeated = CommandEnvelope.session(envelope) != null;
+            CommandRegistry.Entry command =
+                    exchange.dispatcher.commands().commands().find(envelope.text("command"));
+            return exchange.repeated || (command != null && isRead(command.spec()));
+        } catch (SynapException malformed) {
+            // No leader executes it, and the next one says why.
+            return true;
+        }
+    }
+
+    private static boolean isRead(CommandSpec command) {
+        return command.has(RedisCommandFlag.READONLY) && !command.mayWrite();
+    }
+
+    /** Whether an error would deny that the first attempt of a repeated write may have been executed. */
+    static boolean hidesFirstAttempt(HttpServerExchange exchange, ErrorCode code) {
+        return PendingReply.precedesDeduplication(code)
+                && (exchange.repeated
+                        || (exchange.connection.isFromMember() && exchange.header(HeaderNames.REPEAT) != null));
     }
 
     /** The role can have changed since the request was admitted. */

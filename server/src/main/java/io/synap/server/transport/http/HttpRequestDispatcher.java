@@ -77,7 +77,7 @@ final class HttpRequestDispatcher {
         this.routing = new HttpMemberRouting(node);
         this.leader =
                 new HttpLeaderForwarder(vertx, loop.groups().route(), setup.peers(), limits.connectionsMax(), replies);
-        this.login = new HttpAuthenticator(commands.control().authenticator(), loop.executor());
+        this.login = new HttpAuthenticator(commands.control().authenticator(), node, loop.executor());
     }
 
     void handle(HttpServerRequest request) {
@@ -128,6 +128,9 @@ final class HttpRequestDispatcher {
             } else if (isForLeader(exchange)) {
                 if (routing.servesHere(exchange)) {
                     executeAfterFence(exchange);
+                } else if (refusal == null && routing.buffersBody(exchange) && !exchange.connection.isFromMember()) {
+                    // It is routed again when its body has arrived.
+                    execute(exchange);
                 } else {
                     leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
                 }

@@ -365,6 +365,10 @@ final class HttpResponseWriter {
     }
 
     private void done(HttpServerExchange exchange, long lastBytes) {
+        if (exchange.loginAudit != null) {
+            exchange.loginAudit.run();
+            exchange.loginAudit = null;
+        }
         long responseBytes = Math.max(0, exchange.streamedBytes) + lastBytes;
         long now = System.nanoTime();
         long nanos = now - exchange.startNanos();

@@ -31,6 +31,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,13 @@ public final class HttpServerExchange extends PendingReply {
     boolean opensSocket;
     /** Whether the client was told to send its body. */
     boolean continued;
+
+    /** Whether it is a numbered write whose first reply was lost. */
+    boolean repeated;
+
+    /** Audits a failed login at the end of the request; null if there is none, or if the leader has decided. */
+    @Nullable
+    Runnable loginAudit;
 
     public DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
     /** The page that has sent the request and may read the answer; null if no page has. */
@@ -124,12 +132,10 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     public QueryString query() {
-        QueryString parsed = query;
-        if (parsed == null) {
-            parsed = QueryString.parse(request.query());
-            query = parsed;
+        if (query == null) {
+            query = QueryString.parse(request.query());
         }
-        return parsed;
+        return query;
     }
 
     /** The value of a header. The values of a repeated header are joined by commas. */
@@ -207,11 +213,7 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     private HttpRouter.Entry found() {
-        HttpRouter.Entry found = entry;
-        if (found == null) {
-            throw new IllegalStateException("no route");
-        }
-        return found;
+        return Objects.requireNonNull(entry, "no route");
     }
 
     // The reply.
@@ -249,13 +251,11 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     public HttpServerExchange replyHeader(CharSequence name, CharSequence value) {
-        List<CharSequence> all = headers;
-        if (all == null) {
-            all = new ArrayList<>(4);
-            headers = all;
+        if (headers == null) {
+            headers = new ArrayList<>(4);
         }
-        all.add(name);
-        all.add(value);
+        headers.add(name);
+        headers.add(value);
         return this;
     }
 
@@ -385,8 +385,7 @@ public final class HttpServerExchange extends PendingReply {
     @Override
     protected String label() {
         // The template, not the path: the variable parts are names that clients have chosen.
-        HttpRouter.Entry found = entry;
-        return found == null ? UNKNOWN : found.route().template();
+        return entry == null ? UNKNOWN : entry.route().template();
     }
 
     @Override
@@ -463,9 +462,8 @@ public final class HttpServerExchange extends PendingReply {
     /** Discards what was written, to write an error or to start again. */
     @Override
     protected void reset() {
-        LargeValueBody large = largeBody;
-        if (large != null) {
-            large.close();
+        if (largeBody != null) {
+            largeBody.close();
             largeBody = null;
         }
         if (!deferred) {
@@ -483,15 +481,18 @@ public final class HttpServerExchange extends PendingReply {
     /** Turns the reply into an error in the form of its route. */
     @Override
     protected void fail(ErrorCode code, String detail) {
+        if (HttpMemberRouting.hidesFirstAttempt(this, code)) {
+            fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
+            return;
+        }
         reset();
-        String enclosedIn = envelopeId;
-        if (enclosedIn == null && code == ErrorCode.KEY_NOT_FOUND) {
+        if (envelopeId == null && code == ErrorCode.KEY_NOT_FOUND) {
             missed();
         } else {
             failed(code);
         }
-        if (enclosedIn != null) {
-            CommandEnvelope.error(out, enclosedIn, code, detail);
+        if (envelopeId != null) {
+            CommandEnvelope.error(out, envelopeId, code, detail);
             return;
         }
         ProblemDetailsWriter.answer(this, code, detail);

@@ -39,7 +39,7 @@ public final class ShardGroupConnector {
         }
     }
 
-    /** Who has opened a link. */
+    /** The kind of peer that has opened a link. */
     public enum Mode {
         /** Another group without member links. */
         LEGACY,

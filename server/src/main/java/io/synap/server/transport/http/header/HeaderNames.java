@@ -56,8 +56,11 @@ public final class HeaderNames {
     /** Marks a WebSocket that another group has opened for one of its clients. */
     public static final CharSequence LINK = HttpHeaders.createOptimized("x-synap-link");
 
-    /** What the node that has opened such a WebSocket understands. */
+    /** The link protocol mode of the node that has opened such a WebSocket. */
     public static final CharSequence LINK_MODE = HttpHeaders.createOptimized("x-synap-link-mode");
+
+    /** Marks a request that a member sends again, because its first reply was lost. */
+    public static final CharSequence REPEAT = HttpHeaders.createOptimized("x-synap-repeat");
 
     public static final CharSequence ORIGIN = HttpHeaders.ORIGIN;
     public static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");

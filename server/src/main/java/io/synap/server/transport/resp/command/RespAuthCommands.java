@@ -72,8 +72,10 @@ final class RespAuthCommands {
     private void login(RespCommandContext call, String user, String password, Consumer<RespReplyEncoder> reply) {
         RespConnection connection = call.connection();
         String address = connection.client().who().host();
-        CompletableFuture<ClientIdentity> first = authenticator.verifyAuth(user, password, address);
         boolean isBehind = call.loop().node().isBehindLeader();
+        // A follower verifies refused credentials again, and audits that attempt.
+        Authenticator provisional = isBehind ? authenticator.deferringAudit(_ -> {}) : authenticator;
+        CompletableFuture<ClientIdentity> first = provisional.verifyAuth(user, password, address);
         if (first.isDone() && !(first.isCompletedExceptionally() && isBehind)) {
             try {
                 identified(call, first.join(), user, password);
