@@ -230,6 +230,39 @@ class ClusterRespRelayTest {
     }
 
     @Test
+    void monitorsWaitsAndMutedConnectionsOutliveAHandover() throws IOException {
+        List<RespClient> monitors = new ArrayList<>();
+        List<RespClient> muted = new ArrayList<>();
+        for (int member : List.of(follower(), SPARE)) {
+            monitors.add(connect(member, "GET a", "MONITOR"));
+            muted.add(connect(member, "GET a"));
+            send(muted.getLast(), "CLIENT REPLY OFF", "INCR silent");
+        }
+        RespClient waiting = connect(SPARE, "SET awaited 1");
+        send(waiting, "WAIT 9 0");
+        awaitBlocked(leader, 1);
+        Eventually.until(() -> onLeader("GET silent").equals("2"));
+
+        handOver();
+
+        assertThat(waiting.receive()).isInstanceOf(Long.class);
+        assertThat(call(waiting, "GET awaited")).isEqualTo("1");
+        for (RespClient each : muted) {
+            send(each, "INCR silent");
+            assertThat(call(each, "CLIENT REPLY ON")).isEqualTo("OK");
+        }
+        assertThat(onLeader("GET silent")).isEqualTo("4");
+        for (RespClient each : monitors) {
+            send(each, "ECHO resumed");
+            String line;
+            do {
+                line = String.valueOf(each.receive());
+                assertThat(line).isNotEqualTo("OK");
+            } while (!line.contains("\"ECHO\""));
+        }
+    }
+
+    @Test
     void aMemberReadsItselfAndSeesEachAcknowledgedWrite() throws IOException {
         RespClient writer = connect(leader);
         RespClient reader = connect(READER, "CLIENT SETNAME local-reader");

@@ -96,11 +96,18 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
 
     private int presentFlags() {
         RespClientState client = connection.client();
-        boolean listens =
-                client.isSubscriber() || connection.loop().shared().monitors().has(connection);
+        boolean monitors = connection.loop().shared().monitors().has(connection);
+        boolean listens = client.isSubscriber() || monitors;
         // Without replies, only the end of the connection tells a client that writes may be lost.
         boolean pinned = listens || client.hasLocalState() || client.replyMode() != RespClientState.ReplyMode.ON;
         boolean released = releasing && connection.stops().suspension() == null;
+        boolean skips = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        if (released && !client.isSubscriber() && !client.hasLocalState() && !(monitors && skips)) {
+            return RelayCheckpoint.RELEASED
+                    | (client.replyMode() == RespClientState.ReplyMode.OFF ? RelayCheckpoint.REPLY_OFF : 0)
+                    | (skips ? RelayCheckpoint.REPLY_SKIP : 0)
+                    | (monitors ? RelayCheckpoint.MONITORING : 0);
+        }
         return (pinned ? RelayCheckpoint.PINNED : 0)
                 | (listens ? RelayCheckpoint.LISTENING : 0)
                 | (client.transaction() != null ? RelayCheckpoint.IN_TRANSACTION : 0)

@@ -12,6 +12,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLinks;
+import io.synap.server.transport.resp.codec.RespRequestEncoder;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import io.synap.server.transport.resp.relay.RespUpstream;
 import java.util.Collection;
@@ -394,11 +395,23 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     @Override
     public void ended(@Nullable Collection<ByteBuf> requests) {
+        boolean monitors = has(RelayCheckpoint.MONITORING);
+        if (has(RelayCheckpoint.REPLY_OFF)) {
+            client.replyMode(RespClientState.ReplyMode.OFF);
+        } else if (monitors || has(RelayCheckpoint.REPLY_SKIP)) {
+            // A monitor has its confirmation already.
+            client.replyMode(RespClientState.ReplyMode.SKIP);
+        }
         upstream = null;
         if (requests == null || malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
             connection.closeWhenSent();
-        } else if (!requests.isEmpty()) {
+            return;
+        }
+        if (!requests.isEmpty()) {
             connection.input().prepend(requests);
+        }
+        if (monitors) {
+            connection.input().prepend(List.of(Unpooled.wrappedBuffer(RespRequestEncoder.encode(List.of("MONITOR")))));
         }
     }
 
@@ -440,6 +453,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         if (blocked != null && blocked.request != null) {
             connection.stops().endSuspension();
             connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
+        } else if (blocked != null && frames != null && blocked.awaitsOthers()) {
+            // The log position of a WAIT means nothing to the next leader, so it ends as at its timeout.
+            var _ = blocked.unblock(false);
         }
         connection.resume();
     }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader tells a member about a relayed connection, between two replies. So the member parses no reply.
+ * A checkpoint of a relayed connection: its request offset and state between two replies. So the member parses no reply.
  *
  * <p>The member sends plain requests. The leader sends frames that start with an i32: the length of a piece of output, the negated
  * length of a checkpoint, or {@link #CLOSE}.
@@ -38,13 +38,18 @@ public record RelayCheckpoint(
     /** The client has another identity than at the last checkpoint. Its password can be the same, as for a recreated user. */
     public static final int LOGGED_IN = 1 << 5;
 
+    // With RELEASED: the modes that the member restores at the next leader.
+    public static final int REPLY_OFF = 1 << 6;
+    public static final int REPLY_SKIP = 1 << 7;
+    public static final int MONITORING = 1 << 8;
+
     /** The state with which a connection continues at the next leader. */
     public record Session(
             boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {}
 
     public ByteBuf frame(ByteBufAllocator allocator) {
         ByteBuf out =
-                allocator.directBuffer(16).writeInt(0).writeLong(answeredBytes).writeByte(flags);
+                allocator.directBuffer(16).writeInt(0).writeLong(answeredBytes).writeShort(flags);
         if (session != null) {
             out.writeBoolean(session.resp3).writeByte(session.database);
             Stream.concat(Stream.of(session.name, session.libraryName, session.libraryVersion), session.login.stream())
@@ -56,7 +61,7 @@ public record RelayCheckpoint(
 
     /** @param in a frame without its length */
     public static RelayCheckpoint read(ByteBuf in) {
-        return new RelayCheckpoint(in.readLong(), in.readByte(), in.isReadable() ? readSession(in) : null);
+        return new RelayCheckpoint(in.readLong(), in.readShort(), in.isReadable() ? readSession(in) : null);
     }
 
     private static Session readSession(ByteBuf in) {

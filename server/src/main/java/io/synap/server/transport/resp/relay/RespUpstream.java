@@ -216,7 +216,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             }
         }
         connection.reached(checkpoint);
-        if (has(RelayCheckpoint.RELEASED) || (ending && isRepeatable())) {
+        if (has(RelayCheckpoint.RELEASED) || (ending && canContinue())) {
             end(!has(RelayCheckpoint.PINNED));
         }
     }
@@ -227,20 +227,20 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         connection.resume();
     }
 
-    private boolean isRepeatable() {
-        return unrepeatableBytes <= answeredBytes && !partlyAnswered;
+    /** Whether the client can continue at another leader without a release by this one. */
+    private boolean canContinue() {
+        return unrepeatableBytes <= answeredBytes && !partlyAnswered && !has(RelayCheckpoint.PINNED);
     }
 
     /** Another member leads, or none does. */
     public void leaderLost() {
         ending = true;
-        var _ = channel.eventLoop()
-                .schedule(this::lost, isRepeatable() ? 0 : RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        var _ = channel.eventLoop().schedule(this::lost, canContinue() ? 0 : RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
     private void lost() {
         if (!closed) {
-            end(isRepeatable() && !has(RelayCheckpoint.PINNED));
+            end(canContinue());
             connection.resume();
         }
     }
