@@ -9,6 +9,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +37,7 @@ final class LeadershipTransfer {
     /**
      * One transfer.
      *
-     * @param successor empty for the most up-to-date voter
+     * @param successor empty for an up-to-date voter
      * @param client the client that keeps its connection for the response; 0 for none
      * @param deadlineNanos the transfer does not begin later, when its caller may have given up
      */
@@ -59,6 +60,9 @@ final class LeadershipTransfer {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long COMMIT_MILLIS_MAX = 1_000;
     private static final long NOTICE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A smaller lag is only that of the entries in flight. */
+    private static final long CURRENT_LAG_MAX = 16;
 
     private final DataNode node;
     private final ReplicatedLog log;
@@ -123,7 +127,8 @@ final class LeadershipTransfer {
     }
 
     private List<String> successors(ClusterStatus status, Request request) throws IOException {
-        List<String> voters = status.successors().stream()
+        List<String> candidates = request.reason() == Reason.DRAIN ? inRotation(status) : status.successors();
+        List<String> voters = candidates.stream()
                 .filter(name -> request.successor().isEmpty() || name.equals(request.successor()))
                 .toList();
         if (voters.isEmpty()) {
@@ -152,6 +157,19 @@ final class LeadershipTransfer {
                     + String.join(", ", objections));
         }
         return suitable.isEmpty() ? voters : suitable;
+    }
+
+    /**
+     * The up-to-date voters in round-robin order, so that a drained member is the last to lead again; then the others. The names descend,
+     * because maintenance usually ascends.
+     */
+    private static List<String> inRotation(ClusterStatus status) {
+        Comparator<String> byLag = Comparator.comparingLong(name ->
+                Math.max(CURRENT_LAG_MAX, status.member(name).orElseThrow().lag()));
+        return status.successors().stream()
+                .sorted(byLag.thenComparing(name -> name.compareTo(status.leader()) > 0)
+                        .thenComparing(Comparator.reverseOrder()))
+                .toList();
     }
 
     private boolean hasMemory(long limit, Reason reason) {
