@@ -156,7 +156,7 @@ final class HttpWiring implements ServerAdmin {
                 accounts,
                 logs,
                 completions::ended,
-                new CollectionHandlerRegistry.Shared(resp.commands()));
+                new CollectionHandlerRegistry.Shared(storage.node(), resp.commands()));
     }
 
     HttpApiServer.Setup setup(HandlerDependencies services, ListenerTls tls, PeerTls peers, RequestTracer tracing)

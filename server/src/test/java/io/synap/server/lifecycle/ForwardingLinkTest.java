@@ -187,6 +187,16 @@ class ForwardingLinkTest {
     }
 
     @Test
+    void brokenLinkEndsAConnectionWhoseTransactionTheLeaderKeeps() throws Exception {
+        FaultProxy proxy = cluster.proxyOf(follower);
+        JsonWebSocketClient socket = cluster.socketAfter(follower, "/ws", "transaction.multi", "{'client_id':'kept'}");
+
+        proxy.reset();
+
+        assertNext(socket, "4504");
+    }
+
+    @Test
     void touchReachesTheLeaderWhichEvicts() throws Exception {
         long before = cluster.tracker(follower).links().counter(Event.FORWARDED).sum();
 

@@ -110,6 +110,12 @@ class MemberClientsTest {
             call("kv.incr", "{'key':'lag'}");
             action.run();
             Eventually.until(() -> count(Event.FENCE) >= before + fences);
+            // Unlocking at once would hide a fence that does not wait. Its response needs only one commit.
+            CompletableFuture<Long> fence = cluster.tracker(follower).links().fence();
+            for (int i = 0; i < 5; i++) {
+                call("kv.incr", "{'key':'lag'}");
+            }
+            assertThat(fence).isNotDone();
         } finally {
             shard.unlock();
         }
@@ -304,19 +310,53 @@ class MemberClientsTest {
     }
 
     @Test
-    void openTransactionEndsItsConnectionWhenTheLeaderChanges() throws Exception {
-        JsonWebSocketClient direct = cluster.socketAfter(leader, OPTED_IN, "transaction.multi", "{'client_id':'a'}");
-        JsonWebSocketClient forwarded =
-                cluster.socketAfter(follower, OPTED_IN, "transaction.multi", "{'client_id':'b'}");
-        JsonWebSocketClient finished =
-                cluster.socketAfter(follower, OPTED_IN, "transaction.multi", "{'client_id':'c'}");
-        succeeded(finished.ask("transaction.exec", "{'client_id':'c'}"));
+    void numberedHttpWriteWhoseReplyIsLostIsExecutedOnce() throws Exception {
+        FaultProxy proxy = cluster.proxyOf(follower);
+        String incr = "{'command':'kv.incr','payload':{'key':'posted'}%s}";
+        proxy.stall(FaultProxy.From.SERVER);
+        var numbered = cluster.request(
+                follower, "POST", "/command", incr.formatted(",'number':1,'session':'" + session + "'"));
+        var plain = cluster.request(follower, "POST", "/command", incr.formatted(""));
+        Eventually.until(() -> call("kv.get", "{'key':'posted'}").asInt() == 2);
+
+        proxy.reset();
+        proxy.heal();
+
+        assertThat(numbered.join().body()).contains("\"success\":true");
+        assertThat(plain.join().body()).contains("LEADER_LOST");
+        assertThat(call("kv.get", "{'key':'posted'}").asInt()).isEqualTo(2);
+    }
+
+    @Test
+    void handoverFailsAnOpenTransactionAndKeepsItsConnection() throws Exception {
+        List<JsonWebSocketClient> queueing = new ArrayList<>();
+        String step = "{'client_id':'%d','key':'atomic'}";
+        for (String member : InProcessCluster.VOTERS) {
+            String payload = step.formatted(queueing.size());
+            queueing.add(cluster.socketAfter(member, "/ws", "transaction.multi", payload));
+            succeeded(queueing.getLast().ask("kv.incr", payload));
+        }
+        JsonWebSocketClient watching =
+                cluster.socketAfter(follower, "/ws", "transaction.watch", "{'client_id':'3','keys':['atomic']}");
+        queueing.add(watching);
 
         cluster.transferTo(follower);
+        cluster.leader();
 
-        assertNext(direct, "4504");
-        assertNext(forwarded, "4504");
-        succeeded(finished.ask("kv.del", "{'key':'none'}"));
+        assertThat(watching.ask("transaction.multi", step.formatted(3)).toString())
+                .contains("was discarded");
+        for (int i = 0; i < queueing.size(); i++) {
+            for (String command : List.of("kv.incr", "transaction.exec")) {
+                assertThat(queueing.get(i).ask(command, step.formatted(i)).toString())
+                        .contains("was discarded");
+            }
+        }
+        cluster.transferTo(leader);
+        cluster.leader();
+        for (String command : List.of("transaction.multi", "kv.incr", "transaction.exec")) {
+            succeeded(queueing.getFirst().ask(command, step.formatted(0)));
+        }
+        assertThat(cluster.call(leader, "kv.get", "{'key':'atomic'}").asInt()).isOne();
     }
 
     @Test
@@ -372,31 +412,6 @@ class MemberClientsTest {
 
     @Test
     @Tag("nightly")
-    void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
-        call("logs.create_project", "{'id':'shop'}");
-        List<JsonWebSocketClient> tails = new ArrayList<>();
-        for (String member : InProcessCluster.VOTERS) {
-            tails.add(cluster.socketAfter(member, "/ws", "logs.subscribe", "{'project':'shop','from':'first'}"));
-        }
-        JsonWebSocketClient path = cluster.byPath(follower, "/api/v1/projects/shop/logs/stream");
-        for (String line : List.of("one line", "another line")) {
-            assertThat(cluster.request(leader, "POST", "/projects/shop/logs", line + "\n")
-                            .join()
-                            .statusCode())
-                    .isLessThan(300);
-            for (JsonWebSocketClient each : tails) {
-                assertNext(each, line);
-            }
-            if (line.startsWith("one")) {
-                assertNext(path, line);
-                cluster.transferTo(follower);
-            }
-        }
-        assertNext(path, "4504");
-    }
-
-    @Test
-    @Tag("nightly")
     @Order(Order.DEFAULT + 1)
     void subscriptionsOnFollowersOutliveTheLeader() throws Exception {
         List<MemberSubscribers> all = subscribersOn(cluster.followers(), "failover");
@@ -441,7 +456,7 @@ class MemberClientsTest {
     @Order(Order.DEFAULT + 3)
     void memberWithoutALeaderEndsItsSubscriptionsAndAcceptsNoLogin() throws Exception {
         JsonWebSocketClient socket = cluster.byPath(follower, "/ws/streams/alone?create=true");
-        Iterator<String> events = cluster.events(follower, "/streams/alone/events", KEY);
+        var events = cluster.eventLines(follower, "/streams/alone/events", KEY);
         cluster.stop(cluster.followers().getLast());
         Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog())
                 .stepDown(new IOException("a test"));
@@ -449,6 +464,6 @@ class MemberClientsTest {
 
         assertThatThrownBy(() -> cluster.socket(follower, "/ws")).hasMessageContaining("WebSocketHandshakeException");
         assertNext(socket, "4503");
-        assertThat(events.hasNext()).isFalse();
+        assertThat(events).contains(": NO_LEADER");
     }
 }

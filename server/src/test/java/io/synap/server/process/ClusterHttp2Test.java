@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.synap.client.tls.TlsFiles;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import java.io.InputStream;
 import java.net.URI;
@@ -15,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests with HTTP/2 that a member forwards, and that do not end well. */
+/** Requests with HTTP/2 and TLS on a follower, while the leader fails or refuses them. */
 @Tag("nightly")
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
 class ClusterHttp2Test {
@@ -117,6 +119,35 @@ class ClusterHttp2Test {
                 .withStackTraceContaining("cancelled");
         members.startMissing();
         assertThat(members.call(leader, "STRLEN", "a")).isEqualTo(3L);
+    }
+
+    @Test
+    void subscribersOnAFollowerOutliveTheLeader() throws Exception {
+        URI uri = URI.create(requestTo("ws").build().uri().toString().replace("https:", "wss:"));
+        HttpRequest subscribe = requestTo("streams/news/events?create=true")
+                .header("Accept", "text/event-stream")
+                .build();
+        send(requestTo("queues/jobs").PUT(BodyPublishers.ofString("{}")));
+        try (Stream<String> events =
+                        http.send(subscribe, BodyHandlers.ofLines()).body();
+                JsonWebSocketClient room = new JsonWebSocketClient(http, uri, null);
+                JsonWebSocketClient consumer = new JsonWebSocketClient(http, uri, null)) {
+            assertThat(List.of(
+                            room.ask("stream.subscribe", "{'room':'news'}"),
+                            consumer.ask("queue.subscribe", "{'queue':'jobs','consumer':'me'}")))
+                    .allMatch(reply -> reply.path("success").asBoolean());
+
+            members.get(leader).kill();
+            members.awaitLeader();
+            room.send("stream.publish", "{'room':'news','event':'e','data':'hello'}");
+            consumer.send("queue.publish", "{'queue':'jobs','payload':'hello'}");
+
+            for (JsonWebSocketClient each : List.of(room, consumer)) {
+                assertThat(List.of(each.next(), each.next()).toString()).contains("hello");
+            }
+            assertThat(events.filter(line -> line.contains("hello")).findFirst())
+                    .isPresent();
+        }
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.synap.server.transport.sse;
 
 import io.synap.protocol.command.CommandRoute;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.RetainedHeapLimit;
@@ -83,17 +84,17 @@ public final class SseRoutes implements SubscriptionTransport {
 
     @Override
     public void leadershipEnded() {
-        streams.close(SseStream::needsLeader);
+        streams.close(SseStream::needsLeader, ErrorCode.LEADER_LOST);
     }
 
     @Override
     public void cutOff() {
-        streams.close(each -> !each.allowsStaleReads());
+        streams.close(each -> !each.allowsStaleReads(), ErrorCode.NO_LEADER);
     }
 
     @Override
     public Future<Void> stop() {
-        streams.close(_ -> true);
+        streams.close(_ -> true, ErrorCode.SHUTTING_DOWN);
         return Future.succeededFuture();
     }
 }

@@ -278,12 +278,22 @@ final class SseStream implements SubscriptionSink {
             // Clients reconnect after the server has stopped, or the shard has moved. An end event would prevent that.
             append("end", null, reason(reason));
             flush(0);
+        } else if (failsOver) {
+            gathered()
+                    .appendBytes(comment(
+                            reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
+            flush(0);
         }
         ending = true;
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
             streams.metrics().slow();
         }
         finishIfEnding();
+    }
+
+    /** Says why a stream ends whose client should reconnect. Clients could take an event for data. */
+    private static byte[] comment(ErrorCode code) {
+        return ascii(": " + code.name() + "\n\n");
     }
 
     private static byte[] reason(SynapException reason) {
@@ -324,10 +334,13 @@ final class SseStream implements SubscriptionSink {
         }
     }
 
-    /** The server stops. */
-    void stop() {
+    /** Ends the stream so that its client reconnects. */
+    void stop(ErrorCode reason) {
         held.clear();
         gathered = null;
+        if (!closed && reason != ErrorCode.SHUTTING_DOWN) {
+            write(Buffer.buffer(comment(reason)));
+        }
         finish();
     }
 

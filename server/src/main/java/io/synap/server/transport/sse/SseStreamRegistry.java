@@ -1,6 +1,7 @@
 package io.synap.server.transport.sse;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.durability.WalSyncBarrier;
 import io.synap.server.core.limit.ConnectionBufferBudget;
@@ -92,7 +93,7 @@ final class SseStreamRegistry {
     }
 
     /** Ends streams so that their clients reconnect. */
-    void close(Predicate<SseStream> which) {
-        open.stream().filter(which).toList().forEach(SseStream::stop);
+    void close(Predicate<SseStream> which, ErrorCode reason) {
+        open.stream().filter(which).toList().forEach(each -> each.stop(reason));
     }
 }

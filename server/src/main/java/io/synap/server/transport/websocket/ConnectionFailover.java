@@ -1,39 +1,28 @@
 package io.synap.server.transport.websocket;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
+import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.topology.MemberLinks;
-import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.transport.websocket.ForwardedRequestHeader.ReplyHeader;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a WebSocket that depends on the leader, and what happens to it when the leader changes. Confined to its event loop. */
 final class ConnectionFailover {
-    /** A connection with more open transactions counts as having one until it ends. */
-    private static final int TRANSACTIONS_MAX = 64;
 
     private final WebSocketConnection connection;
 
     /** The subscriptions that this node serves as the leader, each with its request if it can be resumed. */
     private final Map<String, Optional<WebSocketCommandCall>> onLeader = new HashMap<>();
 
-    /** The MULTI and WATCH states that the leader keeps for the client. */
-    private final Set<String> transactions = new HashSet<>();
-
-    /** The number of the last request that has ended one of them. */
-    private long transactionEnd;
+    final ConnectionTransactions transactions = new ConnectionTransactions();
 
     private @Nullable ForwardedPathSubscription path;
     private boolean isPathForwarded;
@@ -56,30 +45,9 @@ final class ConnectionFailover {
         fence = null;
     }
 
-    /** Notes a command {@code transaction.*}. Another leader would execute the queued writes one by one. */
-    void noteTransaction(String command, JsonObjectReader payload, long number) {
-        JsonNode id = payload.find("client_id");
-        if (id == null || transactions.size() > TRANSACTIONS_MAX) {
-            return;
-        }
-        String client = UUID.nameUUIDFromBytes(id.asText().getBytes(StandardCharsets.UTF_8))
-                .toString();
-        switch (command) {
-            case "transaction.multi", "transaction.watch" -> transactions.add(command + client);
-            case "transaction.unwatch" -> transactions.remove("transaction.watch" + client);
-            case "transaction.exec", "transaction.discard" -> {
-                transactions.removeIf(each -> each.endsWith(client));
-                transactionEnd = number;
-            }
-            default -> {}
-        }
-    }
-
     private boolean isInTransaction() {
-        return !transactions.isEmpty()
-                || connection
-                        .commands()
-                        .hasForwardedBefore(transactionEnd + 1, each -> each.call.number() == transactionEnd);
+        return transactions.isAnyOpen()
+                || connection.commands().hasForwardedBefore(Long.MAX_VALUE, each -> each.call.isInTransaction());
     }
 
     /** Whether the link to the leader matters also without requests and named subscriptions. */
@@ -96,6 +64,7 @@ final class ConnectionFailover {
     void forwardPath() {
         if (path != null && !isPathForwarded) {
             isPathForwarded = true;
+            path.detach();
             connection.closePathSubscription();
             var _ = connection.commands().forwarder();
             connection.touch();
@@ -122,7 +91,8 @@ final class ConnectionFailover {
 
     /** This node has stopped leading. */
     void leadershipEnded() {
-        if (survivesLeader()) {
+        // A follower that reloads can have transactions on a leader that stays.
+        if (survivesLeader(!connection.commands().hasLeaderLink())) {
             forwardPath();
             Map.copyOf(onLeader).forEach((name, request) -> {
                 ConnectionSubscriptionSink sink = connection.session().sink(name);
@@ -134,13 +104,18 @@ final class ConnectionFailover {
         }
     }
 
-    /** Closes the connection and returns false, unless it can continue with another leader. */
-    boolean survivesLeader() {
-        if (isInTransaction()) {
+    /**
+     * Closes the connection and returns false, unless it can continue with another leader.
+     *
+     * @param handedOver whether the leader has settled all requests and discarded its transactions
+     */
+    boolean survivesLeader(boolean handedOver) {
+        if (handedOver ? transactions.hasOverflowed() : isInTransaction()) {
             connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader has changed during a transaction");
         } else if (path != null && !path.survivesFailover()) {
             closeWithLeaderLost();
         }
+        transactions.abortAll();
         return !connection.isClosing();
     }
 
@@ -196,9 +171,7 @@ final class ConnectionFailover {
         // The refusal of a repeat would say that the first attempt was not executed either.
         boolean isLost = isInterrupted
                 || code == ErrorCode.LEADER_LOST
-                || (call.isRepeat()
-                        && (call.isNumbered() || call.waits())
-                        && (code.retryIsSafe() || code.httpStatus() == 401 || code == ErrorCode.NO_PERMISSION));
+                || (call.isRepeat() && (call.isNumbered() || call.waits()) && PendingReply.precedesDeduplication(code));
         if (!isLost || call.isResubscription() || !connection.loop().servesOwnClients()) {
             return false;
         }

@@ -155,6 +155,12 @@ final class ForwardingLinkServer {
         }
     }
 
+    /** Announces that the subscription of the path can be resumed. Its confirmation must be written next. */
+    void pathOpened(SubscriptionProgress start) {
+        subscriptions.put(ForwardedPathSubscription.NAME, ForwardedPathSubscription.NUMBER);
+        progress(ForwardedPathSubscription.NAME, start);
+    }
+
     /** A subscription is opened again, which the other end does not notice. */
     void suspended(String subscription) {
         subscriptions.remove(subscription);

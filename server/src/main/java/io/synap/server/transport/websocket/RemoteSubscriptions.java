@@ -134,6 +134,12 @@ final class RemoteSubscriptions {
 
     /** @param relays whether a message to the client follows */
     void progress(long number, SubscriptionProgress progress, boolean relays) {
+        ConnectionFailover failover = connection.commands().failover();
+        ForwardedPathSubscription path = number == ForwardedPathSubscription.NUMBER ? failover.forwardedPath() : null;
+        if (path != null && path.advance(progress) && !relays) {
+            // The next leader does not have the events after the cursor any more.
+            failover.closeWithLeaderLost();
+        }
         Placeholder subscription = all.get(number);
         ForwardingLinkServer member = connection.commands().link();
         if (subscription != null) {

@@ -36,7 +36,7 @@ final class ShardGroupForwarder {
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LOOK_MILLIS);
 
-    /** What the unanswered requests before the present one are. */
+    /** The ordering constraints of the unanswered requests before the present one. */
     private static final class Predecessors {
         /** The shards of those that wait here. */
         long heldShards;
@@ -85,6 +85,10 @@ final class ShardGroupForwarder {
             }
         }
         return false;
+    }
+
+    boolean hasLeaderLink() {
+        return links.containsKey(OWN);
     }
 
     boolean isBlocked() {
@@ -194,7 +198,7 @@ final class ShardGroupForwarder {
     private void startOnLeader(ForwardedRequest request, Predecessors before, long now) {
         boolean isRemote =
                 connection.commands().link() == null && (connection.loop().isFollower() || request.call.isForPath());
-        if (isRemote) {
+        if (isRemote && !request.call.isInAbortedTransaction()) {
             ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN) : link(OWN);
             if (link != null && link.isOpen() && !before.elsewhere) {
                 send(request, link, now);
@@ -381,7 +385,7 @@ final class ShardGroupForwarder {
             connection.close(code, reason);
         } else if (isUsed && (link.isCut() || !connection.loop().servesOwnClients())) {
             failover().closeWithLeaderLost();
-        } else if (!isOwn || failover().survivesLeader()) {
+        } else if (!isOwn || failover().survivesLeader(link.isDraining() && inFlight.isEmpty())) {
             repeat(inFlight);
             subscriptions.lost(link);
             connection.touch();

@@ -4,10 +4,15 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.value.JsonObjectReader;
+import io.synap.server.transport.http.header.QueryString;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Where a subscription continues on another leader. Immutable.
+ * The resume position and credit of a subscription, for another leader. Immutable.
  *
  * @param credit negative for no limit
  * @param cursor that of the last event; empty for a queue consumer
@@ -24,6 +29,23 @@ record SubscriptionProgress(long credit, String cursor) {
 
     String text() {
         return credit + " " + cursor;
+    }
+
+    /** The URI with which a subscription by path continues here. */
+    String applyTo(String uri) {
+        String credited = credit < 0 ? uri : withParameter(uri, "credit", Long.toString(credit));
+        return cursor.isEmpty() ? credited : withParameter(credited, "cursor", cursor);
+    }
+
+    private static String withParameter(String uri, String name, String value) {
+        String[] parts = uri.split("\\?", 2);
+        String others = Stream.of(parts)
+                .skip(1)
+                .flatMap(query -> Stream.of(query.split("&", -1)))
+                .filter(each -> !QueryString.parse(each).has(name))
+                .map(each -> each + "&")
+                .collect(Collectors.joining());
+        return parts[0] + "?" + others + name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
     }
 
     /** The arguments with which the subscription continues here. */

@@ -10,6 +10,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.server.core.dispatch.CommandEnvelope;
 import io.synap.server.core.dispatch.CommandExecutor;
+import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.core.dispatch.DurabilityRequirement;
 import io.synap.server.core.dispatch.LeaderRequiredException;
@@ -56,6 +57,9 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     /** Where its subscription continues; null unless it is resumed. */
     private @Nullable SubscriptionProgress progress;
+
+    /** See {@link ConnectionTransactions#note}; negative until then. */
+    private long transactionEpoch = -1;
 
     private boolean resubscription;
     private boolean numbered;
@@ -106,6 +110,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());
         next.repeats = repeats;
+        next.transactionEpoch = transactionEpoch;
         next.progress = progress;
         next.resubscription = resubscription;
         return next;
@@ -285,8 +290,8 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (forPath && own == null) {
             throw new LeaderRequiredException();
         }
-        if (attempts == 0 && connection.loop().isMember() && command.startsWith("transaction.")) {
-            connection.commands().failover().noteTransaction(command, payload, number);
+        if (connection.loop().isMember()) {
+            checkTransaction(command);
         }
         connection.codec().begin(out(), request);
         if (ofPath == null) {
@@ -297,6 +302,28 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (!isDeferred() && large() == null) {
             endResult();
         }
+    }
+
+    private void checkTransaction(String name) {
+        if (transactionEpoch < 0) {
+            boolean tracks = connection.commands().failoverIfUsed() != null || name.startsWith("transaction.");
+            CommandRegistry.Entry command = tracks ? commandLoop().commands().find(name) : null;
+            transactionEpoch = command == null
+                    ? ConnectionTransactions.NONE
+                    : connection.commands().failover().transactions.note(command.spec(), payload);
+        }
+        if (isInAbortedTransaction()) {
+            throw JsonObjectReader.invalid("the transaction was discarded: the leader has changed");
+        }
+    }
+
+    boolean isInTransaction() {
+        return transactionEpoch >= 0 && transactionEpoch != ConnectionTransactions.NONE;
+    }
+
+    boolean isInAbortedTransaction() {
+        return isInTransaction()
+                && connection.commands().failover().transactions.isAborted(transactionEpoch);
     }
 
     @Override

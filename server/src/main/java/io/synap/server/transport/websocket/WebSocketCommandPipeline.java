@@ -310,6 +310,10 @@ final class WebSocketCommandPipeline {
         return forwarder;
     }
 
+    boolean hasLeaderLink() {
+        return forwarder != null && forwarder.hasLeaderLink();
+    }
+
     /** See {@link ShardGroupForwarder#hasBefore}. */
     boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> which) {
         return forwarder != null && forwarder.hasBefore(number, which);

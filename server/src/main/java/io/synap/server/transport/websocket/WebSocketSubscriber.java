@@ -8,6 +8,7 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionMetrics;
 import io.synap.server.core.dispatch.SubscriptionRegistry;
 import io.synap.server.core.security.ConnectionAuthState;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts a WebSocket to its subscriptions. Confined to its event loop. */
@@ -80,9 +81,10 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     private void reportProgress(ConnectionSubscriptionSink outlet) {
         ForwardingLinkServer link = connection.commands().link();
-        String name = outlet.name();
-        if (link != null && name != null && (outlet.remainingCredit() >= 0 || outlet.cursor() != null)) {
-            link.progress(name, SubscriptionProgress.of(outlet));
+        if (link != null && (outlet.remainingCredit() >= 0 || outlet.cursor() != null)) {
+            link.progress(
+                    Objects.requireNonNullElse(outlet.name(), ForwardedPathSubscription.NAME),
+                    SubscriptionProgress.of(outlet));
         }
     }
 

@@ -4,7 +4,6 @@ import io.synap.protocol.command.ApiDialect;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
-import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -71,6 +70,9 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     private @Nullable ConnectionSubscriptionSink outlet;
     private @Nullable SynapException refusal;
 
+    /** Null unless this node opens it as the leader of a cluster. */
+    private @Nullable ForwardedPathSubscription onLeader;
+
     WebSocketUrlSubscribeCall(
             WebSocketConnection connection, SubscriptionRoute path, FieldSchema shape, HttpServerExchange exchange) {
         super(connection);
@@ -104,7 +106,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         }
         RetainedHeapLimit.check();
         if (command.has(CommandTrait.LEADER_SUBSCRIPTION) && connection.loop().isMember()) {
-            ForwardedPathSubscription onLeader = onLeader(command);
+            onLeader = dependOnLeader();
             if (connection.loop().isFollower()) {
                 throw new LeaderRequiredException();
             }
@@ -118,6 +120,12 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         SubscriptionHandle subscription = path.source().open(this, own);
         own.opened(subscription);
         outlet = own;
+        if (onLeader != null
+                && (command.family() == CommandFamily.QUEUE
+                        || (subscription.cursor() != null && shape.knows("cursor")))) {
+            own.trackCursor();
+            onLeader.attach(own);
+        }
         whenReady(subscription, () -> {});
     }
 
@@ -127,16 +135,15 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         return connection.loop().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
     }
 
-    private ForwardedPathSubscription onLeader(CommandSpec command) {
+    private ForwardedPathSubscription dependOnLeader() {
         Map<String, String> ofLoki = new HashMap<>();
         for (String name : List.of("x-scope-orgid", "x-loki-response-encoding-flags")) {
             if (headers.contains(name)) {
                 ofLoki.put(name, upgradeHeader(name));
             }
         }
-        ForwardedPathSubscription subscription = new ForwardedPathSubscription(
-                new ShardGroupConnector.Target(uri, ofLoki),
-                command.family() == CommandFamily.QUEUE && !query.has(CommonCommandFields.CREDIT));
+        ForwardedPathSubscription subscription =
+                new ForwardedPathSubscription(new ShardGroupConnector.Target(uri, ofLoki));
         connection.commands().failover().pathOnLeader(subscription);
         return subscription;
     }
@@ -151,7 +158,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         if (link != null) {
             link.resign();
         } else {
-            var _ = onLeader(CommandCatalogue.get(path.command()));
+            var _ = dependOnLeader();
             connection.commands().failover().forwardPath();
         }
         return true;
@@ -237,6 +244,10 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
             ErrorCode code = refused == null ? ErrorCode.INTERNAL : refused.code();
             connection.refuse(this, code, refused == null ? code.message() : String.valueOf(refused.getMessage()));
             return;
+        }
+        ForwardingLinkServer link = connection.commands().link();
+        if (link != null && onLeader != null && onLeader.survivesFailover()) {
+            link.pathOpened(SubscriptionProgress.of(opened));
         }
         connection.opened(this, opened, new Connected(subscription), position);
         opened.begin();

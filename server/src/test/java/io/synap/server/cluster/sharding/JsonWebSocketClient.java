@@ -26,6 +26,10 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
 
     /** @param headers names and values */
     public JsonWebSocketClient(HttpClient http, int port, String path, @Nullable String key, String... headers) {
+        this(http, URI.create("ws://127.0.0.1:" + port + path), key, headers);
+    }
+
+    public JsonWebSocketClient(HttpClient http, URI uri, @Nullable String key, String... headers) {
         WebSocket.Builder builder = http.newWebSocketBuilder();
         for (int i = 0; i < headers.length; i += 2) {
             builder.header(headers[i], headers[i + 1]);
@@ -33,8 +37,7 @@ public final class JsonWebSocketClient implements WebSocket.Listener, AutoClosea
         if (key != null) {
             builder.header("Authorization", "Bearer " + key);
         }
-        socket = builder.buildAsync(URI.create("ws://127.0.0.1:" + port + path), this)
-                .join();
+        socket = builder.buildAsync(uri, this).join();
     }
 
     /** @param payload JSON with ' for " */

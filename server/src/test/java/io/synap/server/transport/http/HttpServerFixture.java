@@ -333,7 +333,7 @@ final class HttpServerFixture implements AutoCloseable {
                 TestAccounts.of(node),
                 logs.service(),
                 (by, subject, data, error) -> {},
-                new CollectionHandlerRegistry.Shared(RespTestServer.commands(node, control, pubSub)));
+                new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, control, pubSub)));
     }
 
     static StorageEngine newEngine() {

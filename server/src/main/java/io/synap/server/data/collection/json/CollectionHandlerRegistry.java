@@ -11,6 +11,7 @@ import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.PendingReply;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.transport.http.HttpRouteBinder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -23,8 +24,8 @@ public final class CollectionHandlerRegistry {
     /** State of all event loops. Thread-safe. */
     public record Shared(
             RedisCommandBridge.Source redis, CollectionCommandCounters counts, OpenTransactionRegistry transactions) {
-        public Shared(RedisCommandBridge.Source redis) {
-            this(redis, new CollectionCommandCounters(), new OpenTransactionRegistry());
+        public Shared(DataNode node, RedisCommandBridge.Source redis) {
+            this(redis, new CollectionCommandCounters(), new OpenTransactionRegistry().discardedAtLeaderChange(node));
         }
     }
 

@@ -3,6 +3,7 @@ package io.synap.server.data.collection.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.ClientIdentity;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -58,6 +59,15 @@ public final class OpenTransactionRegistry {
     private long sweptMillis;
     private volatile boolean any;
 
+    OpenTransactionRegistry discardedAtLeaderChange(DataNode node) {
+        node.onRoleChange(() -> {
+            if (node.isBehindLeader()) {
+                discardAll();
+            }
+        });
+        return this;
+    }
+
     /** False if no client has a transaction. */
     boolean hasAny() {
         return any;
@@ -93,6 +103,11 @@ public final class OpenTransactionRegistry {
         if (own != null) {
             drop(own, reason);
         }
+    }
+
+    /** If a former leader leads again, its transactions lack the commands that were sent in between. */
+    private synchronized void discardAll() {
+        open.values().forEach(each -> drop(each, "the leader has changed"));
     }
 
     synchronized void watch(Owner owner, List<Watched> keys, int keysMax, long now) {

@@ -1,0 +1,171 @@
+package io.synap.server.lifecycle;
+
+import static io.synap.server.lifecycle.InProcessCluster.assertNext;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.process.FaultProxy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Transactions, subscriptions by path and HTTP writes during leadership transfers and lost replies. */
+@Tag("nightly")
+@Timeout(120)
+class MemberFailoverTest {
+    private static InProcessCluster cluster;
+
+    private String leader;
+    private String follower;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws Exception {
+        cluster = new InProcessCluster(folder);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @BeforeEach
+    void findRoles() {
+        leader = cluster.leader();
+        follower = cluster.followers().getFirst();
+    }
+
+    @AfterEach
+    void closeClients() throws Exception {
+        cluster.closeClients();
+    }
+
+    @Test
+    void consumerByPathKeepsItsRemainingCredit() throws Exception {
+        List<JsonWebSocketClient> consumers = new ArrayList<>();
+        for (String member : InProcessCluster.VOTERS) {
+            cluster.call(leader, "queue.create", "{'queue':'" + member + "'}");
+            consumers.add(cluster.byPath(member, "/ws/queues/" + member + "?credit=2&consumer=me&no_ack=true&batch=1"));
+            cluster.call(leader, "queue.publish", "{'queue':'" + member + "','payload':'first'}");
+            assertNext(consumers.getLast(), "first");
+        }
+
+        cluster.transferTo(follower);
+
+        for (String member : InProcessCluster.VOTERS) {
+            cluster.call(
+                    follower,
+                    "queue.mpublish",
+                    "{'queue':'" + member + "','messages':[{'payload':'second'},{'payload':'third'}]}");
+            assertNext(consumers.removeFirst(), "second");
+            assertThat(cluster.call(follower, "queue.receive", "{'queue':'" + member + "','consumer':'other'}")
+                            .toString())
+                    .contains("third");
+        }
+    }
+
+    @Test
+    void refusedRepeatOfAnHttpWriteLeavesItsOutcomeUnknown() throws Exception {
+        JsonNode key = cluster.call(
+                leader,
+                "apikey.create",
+                "{'name':'brief','permissions':[{'resource':'kv:*','actions':['read','write']}]}");
+        FaultProxy proxy = cluster.proxyOf(follower);
+        cluster.tracker(follower).links().fence().join();
+        proxy.stall(FaultProxy.From.SERVER);
+        String incr = "{'command':'kv.incr','payload':{'key':'doubt'},'number':1,'session':'" + "a".repeat(32) + "'}";
+        var reply = cluster.request(
+                follower, "POST", "/command", incr, key.at("/key/key").asText());
+        Eventually.until(() -> cluster.call(leader, "kv.get", "{'key':'doubt'}").asInt() == 1);
+        cluster.call(leader, "apikey.remove", "{'id':'" + key.findValue("id").asText() + "'}");
+
+        proxy.reset();
+        proxy.heal();
+
+        assertThat(reply.join().body()).contains("LEADER_LOST");
+    }
+
+    @Test
+    void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
+        cluster.call(leader, "logs.create_project", "{'id':'shop'}");
+        List<JsonWebSocketClient> tails = new ArrayList<>();
+        for (String member : InProcessCluster.VOTERS) {
+            tails.add(cluster.socketAfter(member, "/ws", "logs.subscribe", "{'project':'shop','from':'first'}"));
+            tails.add(cluster.byPath(member, "/api/v1/projects/shop/logs/stream?from=first"));
+        }
+        JsonWebSocketClient withoutCursor = cluster.byPath(follower, "/ws/analysis");
+        var events = InProcessCluster.VOTERS.stream()
+                .map(member -> cluster.eventLines(member, "/projects/shop/logs/stream", InProcessCluster.KEY))
+                .toList();
+
+        for (String line : List.of("one line", "another line", "third line")) {
+            assertThat(cluster.request(leader, "POST", "/projects/shop/logs", line + "\n")
+                            .join()
+                            .statusCode())
+                    .isLessThan(300);
+            for (JsonWebSocketClient each : tails) {
+                assertNext(each, line);
+            }
+            cluster.transferTo(cluster.followers().getFirst());
+        }
+
+        assertNext(withoutCursor, "4504");
+        events.forEach(lines -> assertThat(lines).contains(": LEADER_LOST"));
+    }
+
+    @Test
+    void pipelinedTransactionsStayAtomicDuringHandovers() throws Exception {
+        List<JsonWebSocketClient> sockets = InProcessCluster.VOTERS.stream()
+                .map(member -> cluster.socket(member, "/ws"))
+                .toList();
+        List<String> commands = new ArrayList<>(Collections.nCopies(100, "kv.incr"));
+        commands.addFirst("transaction.multi");
+        commands.addLast("transaction.exec");
+        CompletableFuture<Void> transfers = CompletableFuture.runAsync(
+                () -> IntStream.range(0, 6)
+                        .forEach(_ -> cluster.transferTo(cluster.followers().getFirst())),
+                Thread::startVirtualThread);
+        int executed = 0;
+
+        while (!transfers.isDone()) {
+            for (String command : commands) {
+                sockets.forEach(
+                        each -> each.send(command, "{'client_id':'p" + sockets.indexOf(each) + "','key':'piped'}"));
+            }
+            for (int i = 0; i < sockets.size() * commands.size(); i++) {
+                JsonNode reply = sockets.get(i / commands.size()).next();
+                assertThat(reply.toString()).containsAnyOf("started", "queued", "results", "was discarded");
+                executed += reply.path("payload").has("results") ? 100 : 0;
+            }
+        }
+
+        transfers.join();
+        assertThat(cluster.call(cluster.leader(), "kv.get", "{'key':'piped'}").asInt())
+                .isEqualTo(executed);
+    }
+
+    @Test
+    void drainsWithoutASuccessorReachEveryVoter() {
+        List<String> leaders = new ArrayList<>();
+        for (var _ : InProcessCluster.VOTERS) {
+            String drained = cluster.leader();
+            cluster.request(drained, "POST", "/cluster/drain", "{'node':'" + drained + "'}")
+                    .join();
+            leaders.add(cluster.leader());
+        }
+
+        assertThat(leaders).hasSameElementsAs(InProcessCluster.VOTERS);
+    }
+}
