@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** What a failover measurement needs from one kind of cluster. A refusal is an exception. Thread-safe. */
+/** The client of one kind of cluster in a failover benchmark. A refusal is an exception. Thread-safe. */
 public interface FailoverClient {
     Duration TIMEOUT = Duration.ofMinutes(1);
 

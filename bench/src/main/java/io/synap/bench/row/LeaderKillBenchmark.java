@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** What room subscribers on followers notice when the leader is killed. Confined to the measuring thread. */
+/** Counts disconnects and lost events of subscribers on followers during failovers. Confined to the measuring thread. */
 public final class LeaderKillBenchmark implements BenchmarkScenario {
     private static final String ID = "cluster.kills.";
     private static final String ROOM = "bench";

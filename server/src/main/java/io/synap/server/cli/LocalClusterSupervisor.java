@@ -31,7 +31,7 @@ final class LocalClusterSupervisor {
      */
     record MemberSpec(String name, String http, String resp, Path log, List<String> options) {}
 
-    /** What a command adds to the life cycle of the members. */
+    /** The callbacks of a command in the life cycle of the members. */
     interface Listener {
         default void beforeStart(ProcessBuilder member) {}
 

@@ -1,6 +1,6 @@
 package io.synap.server.config;
 
-/** Which node of a cluster answers a linearizable read. */
+/** The routing of linearizable reads: leader reads or follower reads. */
 public enum ReadLocation {
     /** The leader. */
     LEADER,

@@ -20,7 +20,7 @@ import java.util.function.Function;
  * <p>A batch has pairs of an i32 count and a key, and ends with a negative count. An empty message confirms it.
  */
 public final class InterestReceiver implements MemberLink.Handler {
-    /** What one member has registered. Confined to the event loop of its link. */
+    /** The registered interests of one member. Confined to the event loop of its link. */
     public interface Interests {
         /** Reads a key, and sets its number of subscribers. */
         void set(DataInputStream key, int subscribers) throws IOException;

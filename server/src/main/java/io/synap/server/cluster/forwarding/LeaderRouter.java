@@ -58,7 +58,7 @@ public final class LeaderRouter {
     private final Context context;
     /** The requests in flight, with their leaders. */
     private final Map<Runnable, Server> inFlight = new HashMap<>();
-    /** How long requests in flight may outlast a leadership transfer. */
+    /** The grace periods of requests in flight after a leadership transfer. */
     private final Map<Runnable, Long> graceMillis = new HashMap<>();
 
     /** The requests that wait for a leader, by their timers. */

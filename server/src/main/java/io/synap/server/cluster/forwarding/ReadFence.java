@@ -8,7 +8,6 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.MemberLink;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,8 +37,8 @@ final class ReadFence implements MemberLink.Handler {
     private final DataNode node;
     private final ScheduledExecutorService loop;
 
-    /** Guarded by itself. */
-    private final ArrayDeque<Waiters> arrived = new ArrayDeque<>();
+    /** The callers since the last {@link #advance}. Guarded by this. */
+    private @Nullable Waiters arrived;
 
     private final List<Waiters> unsent = new ArrayList<>();
     private final List<Waiters> sent = new ArrayList<>();
@@ -52,22 +51,23 @@ final class ReadFence implements MemberLink.Handler {
     }
 
     /** See {@link MemberLinks#fence}. */
-    CompletableFuture<Long> pass() {
-        long now = System.nanoTime();
-        synchronized (arrived) {
-            if (arrived.isEmpty()) {
-                arrived.add(new Waiters(new CompletableFuture<>(), now));
-                loop.execute(this::advance);
-            }
-            return arrived.getLast().passed.copy();
+    synchronized CompletableFuture<Long> pass() {
+        Waiters waiters = arrived;
+        if (waiters == null) {
+            waiters = new Waiters(new CompletableFuture<>(), System.nanoTime());
+            arrived = waiters;
+            loop.execute(this::advance);
         }
+        return waiters.passed.copy();
     }
 
     /** Sends the next request if it can, and checks the deadlines. */
     void advance() {
-        synchronized (arrived) {
-            unsent.addAll(arrived);
-            arrived.clear();
+        synchronized (this) {
+            if (arrived != null) {
+                unsent.add(arrived);
+                arrived = null;
+            }
         }
         unsent.removeIf(Waiters::failIfOverdue);
         sent.removeIf(Waiters::failIfOverdue);

@@ -60,7 +60,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
      */
     public static void connect(PendingReply reply, HookSession hookSession) {
         if (hookSession.isDue(reply.who().identity())) {
-            throw new HookPendingException(hookSession.connect(reply.who()), false);
+            throw new HandlerSuspendedException(hookSession.connect(reply.who()), false);
         }
     }
 
@@ -228,6 +228,6 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         }
         reply.hookResponses = all;
         // The backend may have stored a message that it has allowed.
-        throw new HookPendingException(all, hook == HookType.PUBLISH);
+        throw new HandlerSuspendedException(all, hook == HookType.PUBLISH);
     }
 }

@@ -103,7 +103,7 @@ public final class ReplyScheduler {
             reply.reset();
             awaitMemory(reply, this::runAgain);
             return;
-        } catch (HookPendingException asked) {
+        } catch (HandlerSuspendedException asked) {
             await(reply, asked);
             return;
         } catch (WalFullException full) {
@@ -130,7 +130,7 @@ public final class ReplyScheduler {
         }
     }
 
-    void await(PendingReply reply, HookPendingException asked) {
+    void await(PendingReply reply, HandlerSuspendedException asked) {
         noteSlice(reply);
         reply.awaitsHook(true);
         var _ = asked.answer.whenComplete((_, _) -> loop.execute(() -> {

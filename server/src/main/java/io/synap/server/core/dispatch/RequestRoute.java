@@ -1,6 +1,6 @@
 package io.synap.server.core.dispatch;
 
-/** Where a member executes a request of its own client. */
+/** The routing decision for a request of a member's own client. */
 public enum RequestRoute {
     /** As on a single server: the role of the node can refuse it. */
     UNROUTED,

@@ -57,7 +57,7 @@ final class RequestRouter {
     private void passFence(PendingReply reply) {
         CompletableFuture<Long> fence = reply.fence(links());
         if (!fence.isDone()) {
-            throw new HookPendingException(fence, false);
+            throw new HandlerSuspendedException(fence, false);
         }
         if (fence.isCompletedExceptionally()) {
             throw new SynapException(ErrorCode.NO_LEADER);
@@ -86,7 +86,7 @@ final class RequestRouter {
         if (failure instanceof SynapException refusal && isAfterTransfer(reply, refusal.code())) {
             if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
                 reply.rerouted = true;
-                scheduler.await(reply, new HookPendingException(CompletableFuture.completedFuture(null), false));
+                scheduler.await(reply, new HandlerSuspendedException(CompletableFuture.completedFuture(null), false));
                 return true;
             }
             if (!access.hasChanged()) {
@@ -114,7 +114,7 @@ final class RequestRouter {
         if (link != null) {
             prerequisite.accept(link);
         }
-        scheduler.await(reply, new HookPendingException(links().fence(), false));
+        scheduler.await(reply, new HandlerSuspendedException(links().fence(), false));
         return true;
     }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The member links of a node, and their handlers. A leader has links only while it accepts writes. Thread-safe. */
 public final class MemberLinks {
-    /** What a member asks of its leader. Requests outlast a failover, and fail with NO_LEADER after {@link LeaderTracker#WAIT_MILLIS_MAX}. */
+    /** A member's RPCs to its leader. Requests outlast a failover, and fail with NO_LEADER after {@link LeaderTracker#WAIT_MILLIS_MAX}. */
     public interface Client {
         /** See {@link MemberLinks#isEnabled}. */
         boolean isEnabled();
@@ -30,7 +30,7 @@ public final class MemberLinks {
         CompletableFuture<Long> fence();
     }
 
-    /** What the metrics count. */
+    /** The counters of the member link metrics. */
     public enum Event {
         FENCE,
         FORWARDED,

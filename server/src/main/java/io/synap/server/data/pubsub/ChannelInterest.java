@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * What subscribers on a member have in common, and the leader has to know.
+ * A subscription interest, which a member registers with the leader once for all its subscribers.
  *
  * @param group the queue group; empty for none
  * @param full whether it counts only those subscribers of the queue group that have messages waiting

@@ -3,7 +3,7 @@ package io.synap.server.core.dispatch;
 import java.util.concurrent.CompletableFuture;
 
 /** Aborts a handler that has changed nothing. The handler is retried with the hook's response, or after a fence. */
-final class HookPendingException extends RuntimeException {
+final class HandlerSuspendedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** Completes on the event loop. */
@@ -12,7 +12,7 @@ final class HookPendingException extends RuntimeException {
     /** Whether the handler starts again also if the client has left. */
     final boolean outlastsClient;
 
-    HookPendingException(CompletableFuture<?> answer, boolean outlastsClient) {
+    HandlerSuspendedException(CompletableFuture<?> answer, boolean outlastsClient) {
         super(null, null, false, false);
         this.answer = answer;
         this.outlastsClient = outlastsClient;
