@@ -47,6 +47,9 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /** The members whose match indexes have shown no rollback of this one since its start. */
     private final Set<RaftPeerId> checkedWith = ConcurrentHashMap.newKeySet();
 
+    /** The rollback check in flight with each member. It completes with true if that member has answered. */
+    private final Map<RaftPeerId, CompletableFuture<Boolean>> exchanges = new ConcurrentHashMap<>();
+
     /** The last log index at the start; empty if the folder belonged to no cluster. */
     private volatile OptionalLong startIndex = OptionalLong.empty();
 
@@ -120,7 +123,10 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         if (startIndex.isEmpty() || checkedWith.contains(sender) || group.raft().getPeer(sender) == null) {
             return;
         }
-        matchIndexes.exchange(group, ClusterMember.name(sender));
+        if (!exchangeWith(sender)) {
+            // Without a cause: Ratis serializes this exception, and those of gRPC are not serializable.
+            throw new IOException(ClusterMember.name(sender) + " does not answer the rollback check");
+        }
         long confirmed = matchIndexes.matchIndex(self);
         long last = Math.max(
                 startIndex.getAsLong(),
@@ -132,6 +138,29 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
             throw rolledBack;
         }
         checkedWith.add(sender);
+    }
+
+    /**
+     * Concurrent RPCs share one exchange. A candidate retries sooner than an exchange times out. With a TLS handshake for each retry,
+     * members that are short of CPU would complete none, and elect no leader.
+     */
+    private boolean exchangeWith(RaftPeerId sender) {
+        CompletableFuture<Boolean> own = new CompletableFuture<>();
+        CompletableFuture<Boolean> running = exchanges.putIfAbsent(sender, own);
+        if (running != null) {
+            return running.join();
+        }
+        boolean answered = false;
+        try {
+            matchIndexes.exchange(group, ClusterMember.name(sender));
+            answered = true;
+        } catch (IOException unreachable) {
+            LOG.debug("{} does not answer", ClusterMember.name(sender), unreachable);
+        } finally {
+            exchanges.remove(sender, own);
+            own.complete(answered);
+        }
+        return answered;
     }
 
     private static long lastIndex(RaftServer.Division division) {

@@ -18,12 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.client.RaftClient;
-import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.client.api.GroupManagementApi;
 import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.proto.RaftProtos.LogInfoProto;
 import org.apache.ratis.protocol.GroupInfoReply;
 import org.apache.ratis.protocol.Message;
@@ -33,7 +29,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.TimeoutIOException;
-import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.TimeDuration;
@@ -80,12 +75,18 @@ public final class RaftGroupClient {
     private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
     private final @Nullable Tls tls;
+    private final RaftClientFactory clientFactory;
     private final TlsFailureLogger tlsFailures = new TlsFailureLogger();
     private final RaftClientPool pool = new RaftClientPool();
     private volatile RaftGroup raft;
 
     public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
+        this(members, tls, new RaftClientFactory(tls));
+    }
+
+    private RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls, RaftClientFactory clientFactory) {
         this.tls = tls;
+        this.clientFactory = clientFactory;
         // Only the bootstrap member's id counts; the others adopt it.
         this.raft = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
     }
@@ -201,20 +202,14 @@ public final class RaftGroupClient {
     }
 
     Parameters parameters() {
-        Parameters parameters = new Parameters();
-        Tls files = tls;
-        if (files != null) {
-            GrpcTlsConfig config = new GrpcTlsConfig(files.key(), files.certificate(), files.authorities(), true);
-            GrpcConfigKeys.TLS.setConf(parameters, config);
-        }
-        return parameters;
+        return clientFactory.parameters();
     }
 
     /** Warns if the others cannot accept the certificate of this server: then it cannot ask itself either. */
     public void checkCertificate(ClusterMember self) {
         try {
             if (tls != null) {
-                var _ = new RaftGroupClient(List.of(self), tls).discover(self);
+                var _ = other(List.of(self)).discover(self);
             }
         } catch (IOException unreachable) {
             LOG.debug("this server does not answer itself", unreachable);
@@ -272,7 +267,7 @@ public final class RaftGroupClient {
 
     /** Another group, which is asked with the certificates of this one. */
     public RaftGroupClient other(List<ClusterMember> members) {
-        return new RaftGroupClient(members, tls);
+        return new RaftGroupClient(members, tls, clientFactory);
     }
 
     /** The spares that report to a leader. */
@@ -477,14 +472,6 @@ public final class RaftGroupClient {
     }
 
     RaftClient client(String member, TimeDuration timeout) {
-        RaftProperties properties = new RaftProperties();
-        RaftClientConfigKeys.Rpc.setRequestTimeout(properties, timeout);
-        return RaftClient.newBuilder()
-                .setProperties(properties)
-                .setLeaderId(member(member).id())
-                .setParameters(parameters())
-                .setRaftGroup(raft)
-                .setRetryPolicy(RetryPolicies.noRetry())
-                .build();
+        return clientFactory.create(raft, member(member).id(), timeout);
     }
 }

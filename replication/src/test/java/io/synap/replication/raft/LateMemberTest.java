@@ -4,15 +4,22 @@ import static io.synap.replication.raft.ScriptedFollower.LEADER;
 import static io.synap.replication.raft.ScriptedFollower.RIVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.synap.replication.files.DiskFileStore;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.IOUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +96,30 @@ final class LateMemberTest extends NoOpRoleListener {
                         .getServerReply()
                         .getSuccess())
                 .isTrue();
+    }
+
+    @Test
+    void retriesShareOneRollbackCheck() throws Exception {
+        List<Thread> retries = new ArrayList<>();
+        Queue<Throwable> refusals = new ConcurrentLinkedQueue<>();
+        try (ServerSocket silent = new ServerSocket(group.member("b").port(), 10, InetAddress.getLoopbackAddress())) {
+            for (int i = 0; i < 4; i++) {
+                retries.add(Thread.ofPlatform()
+                        .start(() -> refusals.add(catchThrowable(() -> {
+                            var _ = member.guarded.appendEntriesAsync(member.append(LEADER, 1, FIRST));
+                        }))));
+            }
+            for (Thread each : retries) {
+                each.join();
+            }
+
+            silent.accept().close();
+            silent.setSoTimeout(1);
+            assertThatThrownBy(silent::accept, "a second connection").isInstanceOf(SocketTimeoutException.class);
+        }
+        assertThat(refusals)
+                .hasSize(4)
+                .allSatisfy(each -> assertThat(IOUtils.object2Bytes(each)).isNotEmpty());
     }
 
     @Test

@@ -1,0 +1,70 @@
+package io.synap.replication.raft;
+
+import java.io.File;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds RPC clients that share one TLS context, until a certificate file changes. Ratis would build a context for each client, at ten
+ * times the CPU of the client itself. Thread-safe.
+ */
+final class RaftClientFactory {
+    private final RaftGroupClient.@Nullable Tls tls;
+
+    // Guarded by this.
+    private @Nullable GrpcFactory transport;
+    private List<Long> modified = List.of();
+
+    RaftClientFactory(RaftGroupClient.@Nullable Tls tls) {
+        this.tls = tls;
+    }
+
+    Parameters parameters() {
+        Parameters parameters = new Parameters();
+        if (tls != null) {
+            GrpcConfigKeys.TLS.setConf(
+                    parameters, new GrpcTlsConfig(tls.key(), tls.certificate(), tls.authorities(), true));
+        }
+        return parameters;
+    }
+
+    RaftClient create(RaftGroup group, RaftPeerId member, TimeDuration timeout) {
+        RaftProperties properties = new RaftProperties();
+        RaftClientConfigKeys.Rpc.setRequestTimeout(properties, timeout);
+        ClientId id = ClientId.randomId();
+        return RaftClient.newBuilder()
+                .setProperties(properties)
+                .setClientId(id)
+                .setClientRpc(transport().newRaftClientRpc(id, properties))
+                .setLeaderId(member)
+                .setRaftGroup(group)
+                .setRetryPolicy(RetryPolicies.noRetry())
+                .build();
+    }
+
+    synchronized GrpcFactory transport() {
+        List<Long> current = tls == null
+                ? List.of()
+                : Stream.of(tls.key(), tls.certificate(), tls.authorities())
+                        .map(File::lastModified)
+                        .toList();
+        if (transport == null || !current.equals(modified)) {
+            transport = new GrpcFactory(parameters());
+            modified = current;
+        }
+        return transport;
+    }
+}
