@@ -38,6 +38,37 @@ test('a project is created, and a file is parsed in the page before it is upload
   await expect.poll(() => records('web-shop')).toEqual([]);
 });
 
+test('an unknown format is added with a live preview, and exports are previewed', async ({ page }) => {
+  await createProject('tills');
+  const log = Buffer.from(`till ~ 01_03_2026 10h00 ~ E7 ~ no paper\ntill ~ 01_03_2026 10h01 ~ E7 ~ ${MARKUP}\n`);
+  await upload('tills', log, 'before.log');
+  await page.goto('/#/logs?name=tills&tab=files');
+  await shows(page.getByRole('main'), /before\.log: .*No time was found in 2 of 2/);
+  const preview = page.getByRole('region', { name: 'Preview' });
+  for (const text of ['level;message\nwarn;"a\nb"', '{"events":[{"level":"warn","message":"a"}]}']) {
+    await choose(page, 'export', Buffer.from(text, 'utf16le'));
+    await shows(preview, /1 line in 1 entry.*warn 1/);
+    await button(page, 'Discard').click();
+  }
+
+  await choose(page, 'till.log.gz', gzipSync(log));
+  await page.getByRole('link', { name: 'add its format' }).click();
+  await page.getByLabel('Name', { exact: true }).fill('till');
+  await page.getByLabel('Pattern').fill('till ~ %{time');
+  await preview.getByRole('alert').waitFor();
+  await page.getByLabel('Pattern').fill('till ~ %{time} ~ %{level} ~ %{message}');
+  await page.getByLabel('Time layout').fill('%d_%m_%Y %Hh%M');
+  await page.getByLabel('Level names').fill('E7=error');
+  await shows(preview, /2 of 2 entries.*Without a time 0.*error.*no paper/);
+  await shows(preview, MARKUP);
+  await button(page, 'Add the format').click();
+  await shows(page.getByRole('table', { name: 'Formats' }), '%{message}');
+  await checkView(page);
+
+  await page.getByRole('link', { name: 'Files' }).click();
+  await shows(preview, /till 2.*error 2/);
+});
+
 test('a preview says what is wrong with a file, and where it ends', async ({ page }) => {
   await createProject('odd-files');
   await page.goto('/#/logs?name=odd-files&tab=files');

@@ -19,6 +19,7 @@
     lines_processed: number;
     created_ms: number;
     error?: string;
+warnings?: string[];
   }
 
   let { id: project, project: settings }: TabProps = $props();
@@ -30,7 +31,8 @@
   const upload = $derived(uploads.get(project));
   const files = new Poll((signal) => list<StoredFile>(path`/${project}/files`, { search }, signal));
   const failed = $derived(files.value?.rows.filter(({ error }) => error).slice(0, ERRORS_SHOWN_MAX) ?? []);
-  let refusal = $state<string>();
+  const warned = $derived(files.value?.rows.filter(({ warnings }) => warnings).slice(0, ERRORS_SHOWN_MAX) ?? []);
+let refusal = $state<string>();
 
   const columns: Column<StoredFile>[] = [
     { title: 'File', text: ({ name }) => name, href: ({ id }) => recordsLink(project, { source: id }) },
@@ -69,8 +71,8 @@
 
 <svelte:window ondragover={dragged} ondrop={dragged} />
 
-{#snippet status({ status, error, lines, lines_processed }: StoredFile)}
-  <span class="badge {TONES[status]}" title={error}>
+{#snippet status({ status, error, warnings, lines, lines_processed }: StoredFile)}
+  <span class="badge {warnings && !error ? 'warn' : TONES[status]}" title={error ?? warnings?.join(' ')}>
     {status}
     {status === 'processing' ? percent(lines_processed / lines) : ''}
   </span>
@@ -101,12 +103,12 @@
       {/if}
     </div>
     <Problem error={upload.error} />
-    <Preview file={upload.file} {zone} />
+    <Preview {project} file={upload.file} {zone} />
   </section>
 {:else}
   <label class="card stack">
     <span>
-      Drop a log here, or choose one. You see how it is parsed before you upload it. It can be compressed with gzip.
+      Drop a log here, or choose one. You see how it is parsed before you upload it. It can be a JSON or CSV export, and compressed with gzip.
     </span>
     <input type="file" onchange={({ currentTarget }) => choose(currentTarget.files)} />
   </label>
@@ -118,6 +120,9 @@
     <bdi>{name}</bdi>: {error}.
     {#if lines > 0}Its first lines are kept, so delete it before you upload it again.{/if}
   </p>
+{/each}
+{#each warned as { id, name, warnings } (id)}
+<p class="banner warn"><bdi>{name}</bdi>: {warnings?.join(' ')}</p>
 {/each}
 <Table
   label="Files"

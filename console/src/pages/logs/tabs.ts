@@ -7,6 +7,7 @@ import Files from './Files.svelte';
 import Anomalies from './findings/Anomalies.svelte';
 import Correlations from './findings/Correlations.svelte';
 import Timeline from './findings/Timeline.svelte';
+import Formats from './formats/Formats.svelte';
 import Knowledge from './knowledge/Knowledge.svelte';
 import Patterns from './Patterns.svelte';
 import Search from './search/Search.svelte';
@@ -37,5 +38,6 @@ export const TABS: Record<string, { title: string; component: Component<TabProps
   tickets: { title: 'Tickets', component: Tickets },
   sources: { title: 'Sources', component: Sources },
   files: { title: 'Files', component: Files },
-  statistics: { title: 'Statistics', component: Statistics },
+  formats: { title: 'Formats', component: Formats },
+statistics: { title: 'Statistics', component: Statistics },
 };

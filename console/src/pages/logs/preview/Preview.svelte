@@ -1,17 +1,23 @@
 <!-- @component Parses the start of a file in a worker of the browser, with the server's own parser. -->
 <script lang="ts">
   import { bytes, count, plural } from '$lib/format';
-  import { Facts, Problem } from '$ui';
+  import { Poll } from '$lib/poll.svelte';
+import { Facts, Problem } from '$ui';
   import { summary, type Counts, type Entry } from '../api';
   import Entries from '../Entries.svelte';
+import { formatsLink, formatsOf } from '../formats/api';
   import { BYTES_MAX, LINES_MAX, type Outcome, type Part, type Question } from './messages';
 
-  let { file, zone }: { file: File; zone: string } = $props();
+  let { project, file, zone }: { project: string; file: File; zone: string } = $props();
+
+const UNTIMED_SHARE_MAX = 0.1;
+const formats = new Poll((signal) => formatsOf(project, signal), Infinity);
 
   let result = $state.raw<Outcome & { entries: Entry[] }>();
 
   $effect(() => {
-    const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type: 'module' });
+    if (!formats.value && !formats.error) return;
+const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type: 'module' });
     const entries: Entry[] = [];
     const end = (outcome: Outcome) => {
       result = { ...outcome, entries };
@@ -24,7 +30,7 @@
     };
     worker.onerror = ({ message }) =>
       end({ isWhole: false, cutLines: 0, failure: message || 'the parser was not loaded' });
-    worker.postMessage({ file, zone } satisfies Question);
+    worker.postMessage({ file, zone, formats: formats.value } satisfies Question);
     return () => worker.terminate();
   });
 
@@ -35,12 +41,14 @@
   }
 </script>
 
+<Problem error={formats.error} />
 {#if !result}
   <p role="status">Parsing…</p>
 {:else}
   {@const { entries, isWhole, cutLines, failure } = result}
   {@const lines = entries.reduce((sum, entry) => sum + entry.lines, 0)}
-  {#if failure}
+  {@const untimed = entries.filter(({ time_ms }) => !time_ms).length}
+{#if failure}
     <Problem error="{entries.length > 0 ? 'The preview ends early' : 'There is no preview'}: {failure}." />
   {:else if !isWhole}
     <p class="banner warn">
@@ -48,7 +56,10 @@
       The upload sends all of it.
     </p>
   {/if}
-  {#if cutLines > 0}<p class="banner warn">Lines above 64 KiB lose their rest: {count(cutLines)} here.</p>{/if}
+  {#if untimed > entries.length * UNTIMED_SHARE_MAX}
+<p class="banner warn">No time was found in {count(untimed)} of {plural(entries.length, 'entry', 'entries')}. If the file has times, <a href={formatsLink(project)}>add its format</a> before you upload it.</p>
+{/if}
+{#if cutLines > 0}<p class="banner warn">Lines above 64 KiB lose their rest: {count(cutLines)} here.</p>{/if}
   {#if entries.length > 0}
     <Facts
       facts={[

@@ -1,4 +1,5 @@
 import type { Entry } from '../api';
+import type { Format } from '../formats/api';
 
 /** A preview ends at either limit. The bytes count before and after decompression. */
 export const LINES_MAX = 100_000;
@@ -7,6 +8,7 @@ export const BYTES_MAX = 32 << 20;
 export interface Question {
   file: Blob;
   zone: string;
+formats?: Format[];
 }
 
 export interface Outcome {

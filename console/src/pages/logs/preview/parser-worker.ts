@@ -1,6 +1,6 @@
 import type { Entry } from '../api';
 import { BYTES_MAX, LINES_MAX, type Outcome, type Part, type Question } from './messages';
-import { parse, type Receiver } from './parser.js';
+import { addFormat, parse, type Receiver } from './parser.js';
 import { offsetsOf } from './zone';
 
 const PART_ENTRIES = 2000;
@@ -43,11 +43,14 @@ class Sender implements Receiver {
   }
 }
 
-onmessage = async ({ data: { file, zone } }: MessageEvent<Question>) => {
+onmessage = async ({ data: { file, zone, formats = [] } }: MessageEvent<Question>) => {
   const sender = new Sender();
   try {
     const start = new Int8Array(await file.slice(0, BYTES_MAX + 1).arrayBuffer());
-    parse(start, BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
+    for (const { name, pattern, fields, time_layout, entry_start, levels } of formats) {
+addFormat(name, pattern, Object.entries(fields).flat(), time_layout, entry_start, Object.entries(levels).flat());
+}
+parse(start, BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
   } catch (error) {
     sender.fail(error instanceof Error ? error.message : String(error));
   }

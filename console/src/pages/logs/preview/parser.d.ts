@@ -7,6 +7,8 @@ export interface Receiver {
   fail(reason: string): void;
 }
 
+export function addFormat(name: string, pattern: string, fields: string[], timeLayout: string, entryStart: string, levels: string[]): void;
+
 export function parse(
   file: Int8Array,
   bytesMax: number,

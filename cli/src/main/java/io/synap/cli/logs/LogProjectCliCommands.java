@@ -49,6 +49,7 @@ public final class LogProjectCliCommands {
         logs.add(ShareLinkCliCommands.group());
         logs.add(LogPatternCliCommands.group())
                 .add(LogSourceCliCommands.group())
+                .add(LogFormatCliCommands.group())
                 .add(files());
         TableColumns counts = new TableColumns("source", "lines", "bytes")
                 .instant("last", "last_ms")

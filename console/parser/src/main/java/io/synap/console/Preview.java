@@ -2,6 +2,8 @@ package io.synap.console;
 
 import io.synap.logs.ingest.upload.UploadedLogText;
 import io.synap.logs.parse.LogFileReader;
+import io.synap.logs.parse.LogFormatDefinition;
+import io.synap.logs.parse.LogFormats;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.MultilineDetector;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -14,13 +16,16 @@ import java.io.IOException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.teavm.jso.JSExport;
 import org.teavm.jso.JSObject;
 
 /** Parses the start of a file as an upload does. {@code parser.d.ts} has the types for JavaScript. */
 public final class Preview {
     private static final int NANOS_PER_MILLI = 1_000_000;
+    private static final List<LogFormatDefinition> OWN_FORMATS = new ArrayList<>();
 
     /** Receives the entries, and then one call of {@link #end} or {@link #fail}. */
     public interface Receiver extends JSObject {
@@ -40,7 +45,8 @@ public final class Preview {
         void fail(String reason);
     }
 
-    private final LogStreamParser parser = new LogStreamParser("");
+    private final LogFormats formats = LogFormats.of(OWN_FORMATS);
+    private final LogStreamParser parser = new LogStreamParser("", formats);
     private final MultilineDetector entries = new MultilineDetector();
     private final List<RawLogLine> batch = new ArrayList<>();
     private final long nowMillis;
@@ -51,6 +57,21 @@ public final class Preview {
     private Preview(long nowMillis, Receiver receiver) {
         this.nowMillis = nowMillis;
         this.receiver = receiver;
+    }
+
+    /** Adds a format of the project for later calls of {@link #parse}. The arrays have names and values in turn. */
+    @JSExport
+    public static void addFormat(
+            String name, String pattern, String[] fields, String timeLayout, String entryStart, String[] levels) {
+        OWN_FORMATS.add(new LogFormatDefinition(name, pattern, pairs(fields), timeLayout, entryStart, pairs(levels)));
+    }
+
+    private static Map<String, String> pairs(String[] items) {
+        Map<String, String> pairs = new LinkedHashMap<>();
+        for (int i = 0; i < items.length; i += 2) {
+            pairs.put(items[i], items[i + 1]);
+        }
+        return pairs;
     }
 
     /** @param file all of it, or more than {@code bytesMax} */
@@ -86,7 +107,7 @@ public final class Preview {
             if (count++ == linesMax) {
                 return false;
             }
-            if (RawLineBatch.isFull(batch.size(), chars, entries.continues(line))) {
+            if (RawLineBatch.isFull(batch.size(), chars, entries.continues(line) || formats.mayContinue(line))) {
                 flush();
             }
             batch.add(RawLogLine.of(line));

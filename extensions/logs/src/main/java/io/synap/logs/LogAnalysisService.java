@@ -8,6 +8,7 @@ import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
+import io.synap.logs.admin.project.LogFormatCommands;
 import io.synap.logs.admin.project.LogProjectCommands;
 import io.synap.logs.analysis.anomaly.AnomalyCommands;
 import io.synap.logs.analysis.anomaly.LogScanExecutor;
@@ -81,6 +82,7 @@ public final class LogAnalysisService implements ExtensionService {
         new LogSourceCommands(store, sources).register(handlers);
         FileUploadCommands files = new FileUploadCommands(store, () -> worker != null);
         files.register(handlers);
+        new LogFormatCommands(store).register(handlers);
         new LogPatternCommands(store).register(handlers);
         new ClassificationCommands(store).register(handlers);
         LogScanExecutor calculations = new LogScanExecutor(store);

@@ -22,6 +22,7 @@ import io.synap.logs.descriptor.KnowledgeDescriptors;
 import io.synap.logs.descriptor.LogAnalysisDescriptors;
 import io.synap.logs.descriptor.LogExportDescriptors;
 import io.synap.logs.descriptor.LogFindingDescriptors;
+import io.synap.logs.descriptor.LogFormatDescriptors;
 import io.synap.logs.descriptor.LogIngestDescriptors;
 import io.synap.logs.descriptor.LogPatternDescriptors;
 import io.synap.logs.descriptor.LogProjectDescriptors;
@@ -50,6 +51,7 @@ public final class LogsExtension implements Extension {
                 FileUploadDescriptors.ALL,
                 LogIngestDescriptors.ALL,
                 LogSourceDescriptors.ALL,
+                LogFormatDescriptors.ALL,
                 LogPatternDescriptors.ALL,
                 ClassificationDescriptors.ALL,
                 KnowledgeDescriptors.ALL,

@@ -107,6 +107,7 @@ public enum ErrorCode {
     AI_NOT_CONFIGURED(Kind.REJECTED, 409, "ERR", "the project has no AI provider"),
     AI_REFUSED(Kind.REJECTED, 409, "ERR", "the AI providers refuse the request, the model or the key"),
     AI_FAILED(Kind.REJECTED, 502, "ERR", "no AI provider has given a whole answer"),
+    FORMAT_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such log format"),
     SOURCE_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such source"),
     SOURCE_EXISTS(Kind.REJECTED, 409, "ERR", "the source already exists"),
     SOURCE_REFUSED(Kind.REJECTED, 409, "ERR", "the source is stopped, or the server's settings do not allow it"),

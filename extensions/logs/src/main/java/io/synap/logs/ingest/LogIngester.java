@@ -9,6 +9,7 @@ import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceDefinition;
+import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -44,6 +45,7 @@ public final class LogIngester {
     private final LogProjectStore store;
     private final LogProjectRooms rooms;
     private final ZoneId zone;
+    private final ProjectLogFormats formats;
     private final String source;
     private final String protocol;
     private final MultilineDetector entries = new MultilineDetector();
@@ -64,6 +66,8 @@ public final class LogIngester {
     public LogIngester(LogProjectStore store, String project, String source, String protocol) {
         this.store = store;
         this.zone = ZoneId.of(store.metadata().project(project).timeZone());
+        this.formats =
+                store.metadata().findCached(ProjectLogFormats.KIND, project, "").orElse(ProjectLogFormats.NONE);
         this.rooms = new LogProjectRooms(store.client(), project);
         this.source = source;
         this.protocol = protocol;
@@ -79,7 +83,10 @@ public final class LogIngester {
     public void add(RawLogLine received) {
         RawLogLine line = limited(received);
         boolean continues = entries.continues(line.text()) && !line.whole();
-        if (RawLineBatch.isFull(lines.size(), chars, continues)) {
+        if (RawLineBatch.isFull(lines.size(), chars, continues)
+                && (line.whole()
+                        || RawLineBatch.isFull(
+                                lines.size(), chars, formats.compiled().mayContinue(line.text())))) {
             endBatch("", false);
         }
         lines.add(line);
@@ -181,9 +188,10 @@ public final class LogIngester {
         if (batches.size() == BATCHES_MAX) {
             throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
         }
-        batches.add(new RawLineBatch(source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines)
+        batches.add(new RawLineBatch(
+                        source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines, formats)
                 .toEvent());
-        pendingBytes += batches.getLast().data().length;
+        pendingBytes += batches.getLast().data().length + (long) formats.json().length();
         lines.clear();
         problems.clear();
         chars = 0;

@@ -86,6 +86,10 @@ final class CsvExportSplitter extends ExportSplitter {
         for (Row row = probe.row(start.blanksEnd(names.end));
                 row != null && rows < SAMPLE_ROWS;
                 row = probe.row(start.blanksEnd(row.end))) {
+            if (known == 0 && rows == 0 && areNames(row.cells)) {
+                // This row has the names, below headings for groups of columns.
+                return null;
+            }
             int extra = row.cells.size() - names.cells.size();
             timed += (extra == 0 || (extra > 0 && known > 0)) && hasTime(row.cells) ? 1 : 0;
             complete += extra == 0 ? 1 : 0;

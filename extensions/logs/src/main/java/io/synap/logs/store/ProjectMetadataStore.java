@@ -139,6 +139,14 @@ public final class ProjectMetadataStore {
 
     public synchronized <T> Optional<T> find(Kind<T> kind, String project, String id) {
         refresh();
+        return findCached(kind, project, id);
+    }
+
+    /** As {@link #find}, from the copy that the last call has refreshed. */
+    public synchronized <T> Optional<T> findCached(Kind<T> kind, String project, String id) {
+        if (epoch == 0) {
+            refresh();
+        }
         return Optional.ofNullable(items.get(kind.key(project, id))).map(item -> item.as(kind));
     }
 

@@ -28,7 +28,8 @@ public record RawLineBatch(
         boolean last,
         boolean fromFile,
         Map<IngestProblem, Long> problems,
-        List<RawLogLine> lines) {
+        List<RawLogLine> lines,
+        ProjectLogFormats formats) {
     /** The type of the event. */
     public static final String TYPE = "lines";
 
@@ -56,6 +57,7 @@ public record RawLineBatch(
                 .source(source)
                 .field("zone", zone.getId());
         event = position.isEmpty() ? event : event.field("position", position);
+        event = formats.json().isEmpty() ? event : event.field("formats", formats.json());
         event = last ? event.field("last", "true") : event;
         event = fromFile ? event.field("from_file", "true") : event;
         for (Map.Entry<IngestProblem, Long> each : problems.entrySet()) {
@@ -81,7 +83,8 @@ public record RawLineBatch(
                 fields.containsKey("last"),
                 fields.containsKey("from_file"),
                 problems,
-                CompressedJsonLines.read(event.value(), RawLineBatch::read));
+                CompressedJsonLines.read(event.value(), RawLineBatch::read),
+                new ProjectLogFormats(fields.getOrDefault("formats", "")));
     }
 
     /** The source of an event of the input or of the records. */

@@ -102,6 +102,8 @@ class LogFileReaderTest {
                         json("{'Time':'2026-03-01 10:00:01','Message':'e, f'}"));
         assertThat(read("Zeit;Stufe;Meldung\n01.03.2026 10:00:00;E;1,5"))
                 .containsExactly(json("{'Zeit':'01.03.2026 10:00:00','Stufe':'E','Meldung':'1,5'}"));
+        assertThat(read("When,,What\ntime,level,message\n" + "2026-03-01T10:00:01Z,,b\n".repeat(5)))
+                .endsWith(B);
         assertThat(read("Level,Date and Time\nError,3/1/2026 10:00:00 AM,a"))
                 .containsExactly(json("{'Level':'Error','Date and Time':'3/1/2026 10:00:00 AM','message':'a'}"));
     }

@@ -24,6 +24,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogRecord;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningControlMessage;
+import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.server.Eventually;
 import io.synap.server.config.SynapConfig;
@@ -195,8 +196,15 @@ class ProjectLogConsumerTest {
                 .map(days -> RawLogLine.of(now.plus(Duration.ofDays(days)) + " INFO the job has run"))
                 .toList();
         for (boolean fromFile : List.of(false, true)) {
-            RawLineBatch batch =
-                    new RawLineBatch(fromFile ? "file" : "live", ZoneOffset.UTC, "", false, fromFile, Map.of(), lines);
+            RawLineBatch batch = new RawLineBatch(
+                    fromFile ? "file" : "live",
+                    ZoneOffset.UTC,
+                    "",
+                    false,
+                    fromFile,
+                    Map.of(),
+                    lines,
+                    ProjectLogFormats.NONE);
             var _ = rooms.append(List.of(batch.toEvent()), false);
         }
         finish(consumer(MEMORY));
@@ -215,7 +223,9 @@ class ProjectLogConsumerTest {
                 .toList();
         for (int i = 0; i < 50; i++) {
             var _ = rooms.append(
-                    List.of(new RawLineBatch("s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines).toEvent()),
+                    List.of(new RawLineBatch(
+                                    "s" + i, ZoneOffset.UTC, "", false, false, Map.of(), lines, ProjectLogFormats.NONE)
+                            .toEvent()),
                     false);
         }
         ProjectLogConsumer consumer = consumer(2 << 20);
@@ -280,7 +290,8 @@ class ProjectLogConsumerTest {
                 false,
                 false,
                 Map.of(),
-                lines.stream().map(RawLogLine::of).toList());
+                lines.stream().map(RawLogLine::of).toList(),
+                ProjectLogFormats.NONE);
         var _ = rooms.append(List.of(batch.toEvent()), false);
     }
 

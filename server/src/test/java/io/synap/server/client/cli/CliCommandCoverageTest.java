@@ -171,6 +171,11 @@ class CliCommandCoverageTest {
         logs.create_share            logs share create
         logs.create_silence          logs alerts silences create
         logs.create_source           logs sources create
+        logs.set_format              logs formats set
+        logs.get_format              logs formats show
+        logs.list_formats            logs formats list
+        logs.delete_format           logs formats delete
+        logs.preview_format          logs formats preview
         logs.delete_alert_rule       logs alerts rules delete
         logs.delete_analysis         logs analyses delete
         logs.delete_channel          logs alerts channels delete

@@ -66,6 +66,23 @@ class LogCommandsTest {
     }
 
     @Test
+    void unknownFormatIsReportedPreviewedAndAdded() {
+        String line = "till ~ 01_03_2026 10h00 ~ E7 ~ no paper";
+        String format =
+                " --pattern 'till ~ %{time} ~ %{level} ~ %{message}' --time-layout '%d_%m_%Y %Hh%M' --level E7=error";
+
+        assertThat(run("upload PROJECT -", line)).contains("No time was found in 1 of 1");
+        assertThat(run("formats preview PROJECT -" + format, line))
+                .containsPattern("draft +<moment> +error +1 +no paper");
+        assertThat(run("formats set PROJECT till" + format)).isEqualTo("OK\n");
+        assertThat(run("formats list PROJECT")).contains("till ~ %{time}");
+        assertThat(run("formats set --help")).contains("'%{time}");
+        assertThat(run("upload PROJECT -", line)).contains("completed").doesNotContain("No time");
+        assertThat(run("formats delete PROJECT till")).isEqualTo("OK\n");
+        assertThat(run("formats show PROJECT till")).contains("FORMAT_NOT_FOUND");
+    }
+
+    @Test
     void linesAreSentAndPrintedAsText() {
         assertThat(run("send PROJECT", "first\nbell \u001b]0;x\u0007\u009b\nlast"))
                 .endsWith("3 accepted\n");

@@ -71,7 +71,7 @@ class BulkAndGelfTest {
             """).ok();
         server.post(path(project) + "/_bulk", """
             {"index":{}}
-            {"message":"ERROR failed","priority":"info","timereported":"2026-03-01T10:00:00Z"}
+            {"message":"level=error msg=failed","priority":"info","timereported":"2026-03-01T10:00:00Z"}
             """).ok();
         server.post(path(project) + "/logs", """
             <30>Mar  1 10:00:00 web1 ab12[7]: ERROR failed

@@ -8,6 +8,7 @@ import io.synap.client.room.RoomSettings;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
@@ -118,7 +119,14 @@ class ProjectsTest {
         rooms.input().getOrCreate(RoomSettings.unchanged());
         rooms.input()
                 .publish(new RawLineBatch(
-                                "late", ZoneOffset.UTC, "", true, false, Map.of(), List.of(RawLogLine.of("earlier")))
+                                "late",
+                                ZoneOffset.UTC,
+                                "",
+                                true,
+                                false,
+                                Map.of(),
+                                List.of(RawLogLine.of("earlier")),
+                                ProjectLogFormats.NONE)
                         .toEvent());
 
         createWithLines("later");

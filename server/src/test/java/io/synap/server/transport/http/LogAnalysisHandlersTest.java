@@ -122,6 +122,11 @@ class LogAnalysisHandlersTest {
         logs.merge_patterns {'project':'$P','ids':['$A','$B']}
         logs.remine {'project':'$P'}
         logs.delete_file {'project':'$P','id':'$F'}
+        logs.set_format {'project':'$P','name':'till','pattern':'till %{message}'}
+        logs.list_formats {'project':'$P'}
+        logs.get_format {'project':'$P','name':'till'}
+        logs.preview_format {'project':'$P','sample':'till open'}
+        logs.delete_format {'project':'$P','name':'till'}
         logs.create_source {'project':'$P','id':'s','type':'command','command':'hello'}
         logs.list_sources {'project':'$P'}
         logs.get_source {'project':'$P','id':'s'}

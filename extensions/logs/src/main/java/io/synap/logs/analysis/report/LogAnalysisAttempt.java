@@ -9,6 +9,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.MiningCheckpoint;
+import io.synap.logs.store.ProjectLogFormats;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Map;
@@ -105,7 +106,11 @@ final class LogAnalysisAttempt {
                     share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
         } else {
             ZoneId zone = ZoneId.of(store.metadata().project(rooms.project()).timeZone());
-            RoomPatternMiner lines = new RoomPatternMiner(rooms, scope, zone);
+            RoomPatternMiner lines = new RoomPatternMiner(
+                    rooms,
+                    scope,
+                    zone,
+                    ProjectLogFormats.of(store.metadata(), rooms.project()).compiled());
             FilteredLogScan.Progress inHalf = FilteredLogScan.Progress.within(TIME_MAX.dividedBy(2));
             lines.mine(share -> progress.goesOn(share / 2) && inHalf.goesOn(share));
             reportAccumulator =

@@ -14,6 +14,7 @@ import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MiningCheckpoint;
+import io.synap.logs.store.ProjectLogFormats;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
@@ -85,7 +86,7 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
                 List.of(this, store.metadata().project(rooms.project()).timeZone()));
         rooms.classes().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
         if (!room.isEmpty()) {
-            parts.add(version(read));
+            parts.add(List.of(version(read), ProjectLogFormats.of(store.metadata(), rooms.project())));
         } else if (file.isEmpty()) {
             parts.add(List.of(version(read), inputEnd, rooms.checkpoint().remineOffset()));
             parts.add(new TreeSet<>(UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())));

@@ -6,6 +6,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.mining.pattern.LogPattern;
 import io.synap.logs.mining.pattern.PatternMiner;
+import io.synap.logs.parse.LogFormats;
 import io.synap.logs.parse.LogLineReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
@@ -37,10 +38,12 @@ final class RoomPatternMiner {
     private final LogProjectRooms rooms;
     private final RoomInfo room;
     private final ZoneId zone;
+    private final LogFormats formats;
     private final Predicate<Found> filter;
     private final PatternMiner miner = new PatternMiner(MINER_BYTES_MAX, _ -> {});
 
-    RoomPatternMiner(LogProjectRooms rooms, LogAnalysisScope scope, ZoneId zone) {
+    RoomPatternMiner(LogProjectRooms rooms, LogAnalysisScope scope, ZoneId zone, LogFormats formats) {
+        this.formats = formats;
         this.rooms = rooms;
         this.zone = zone;
         room = rooms.room(scope.room()).info();
@@ -73,7 +76,7 @@ final class RoomPatternMiner {
     }
 
     private boolean entries(BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredLogScan.Progress progress) {
-        LogStreamParser parser = new LogStreamParser("");
+        LogStreamParser parser = new LogStreamParser("", formats);
         double read = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.room(room.room())
                 .events(From.first())

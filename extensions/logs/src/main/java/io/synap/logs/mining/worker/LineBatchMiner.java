@@ -72,7 +72,7 @@ final class LineBatchMiner {
     private void mine(List<RawLogLine> lines) {
         List<ParsedLogEntry> entries;
         try {
-            entries = source.parse(lines, batch.zone(), receivedMillis);
+            entries = source.parse(lines, batch.formats(), batch.zone(), receivedMillis);
         } catch (RuntimeException | StackOverflowError failure) {
             if (lines.size() == 1) {
                 ParsedLogEntry whole = ParsedLogEntry.unparsed(lines.getFirst().text());

@@ -4,6 +4,7 @@ import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogSourceProgress;
+import io.synap.logs.store.ProjectLogFormats;
 import io.synap.logs.store.RawLineBatch;
 import java.time.ZoneId;
 import java.util.LinkedHashMap;
@@ -26,6 +27,7 @@ final class LogSourceParseState {
     /** A parser, or its saved form until it is needed. */
     private final LinkedHashMap<String, Object> parsers = new LinkedHashMap<>();
 
+    private ProjectLogFormats formats = ProjectLogFormats.NONE;
     private long firstMillis;
     private long lastMillis;
     private String position;
@@ -45,13 +47,17 @@ final class LogSourceParseState {
     }
 
     /** Parses lines of one stream. */
-    List<ParsedLogEntry> parse(List<RawLogLine> lines, ZoneId zone, long nowMillis) {
+    List<ParsedLogEntry> parse(List<RawLogLine> lines, ProjectLogFormats current, ZoneId zone, long nowMillis) {
+        if (!current.equals(formats)) {
+            formats = current;
+            parsers.replaceAll((_, each) -> each instanceof LogStreamParser parser ? parser.save() : each);
+        }
         String key = Integer.toHexString(lines.getFirst().stream().hashCode());
         // A parser that throws is not used again.
         LogStreamParser parser = switch (parsers.remove(key)) {
             case LogStreamParser known -> known;
-            case null -> new LogStreamParser("");
-            case Object saved -> new LogStreamParser(saved.toString());
+            case null -> new LogStreamParser("", formats.compiled());
+            case Object saved -> new LogStreamParser(saved.toString(), formats.compiled());
         };
         List<ParsedLogEntry> entries = parser.parse(lines, zone, nowMillis);
         parsers.put(key, parser);
@@ -76,6 +82,7 @@ final class LogSourceParseState {
     /** Their formats are detected again. */
     void forgetStreams() {
         parsers.clear();
+        formats = ProjectLogFormats.NONE;
     }
 
     /** Whether its state is needed to continue, and not only for statistics. */
@@ -85,7 +92,7 @@ final class LogSourceParseState {
 
     /** About how much heap the parsers use. */
     long streamBytes() {
-        long bytes = 0;
+        long bytes = formats.json().length();
         for (Object each : parsers.values()) {
             bytes += STREAM_BYTES + (each instanceof LogStreamParser parser ? parser.bytes() : 0);
         }

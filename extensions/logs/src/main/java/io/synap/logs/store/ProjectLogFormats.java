@@ -1,0 +1,80 @@
+package io.synap.logs.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.synap.extension.command.ExtensionRequest;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.LogFormatDefinition;
+import io.synap.logs.parse.LogFormats;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The log formats that users have added to a project, in the order in which they are tried. Each batch of lines carries them, so a
+ * change applies from a definite line on, also after a failover and in a separate worker. Immutable.
+ *
+ * @param json an array of {@link LogFormatDefinition}; empty for none
+ */
+public record ProjectLogFormats(String json) {
+    public static final ProjectMetadataStore.Kind<ProjectLogFormats> KIND =
+            new ProjectMetadataStore.Kind<>("formats", ProjectLogFormats.class);
+    public static final ProjectLogFormats NONE = new ProjectLogFormats("");
+
+    private static final int BYTES_MAX = 16 << 10;
+    private static final int CACHED_CHARS_MAX = 256 << 10;
+    private static final Cache<String, LogFormats> COMPILED = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .maximumWeight(CACHED_CHARS_MAX)
+            .weigher((String json, LogFormats _) -> json.length())
+            .build();
+
+    /** @throws SynapException PROJECT_NOT_FOUND */
+    public static ProjectLogFormats of(ProjectMetadataStore metadata, String project) {
+        return metadata.findCached(KIND, metadata.project(project).id(), "").orElse(NONE);
+    }
+
+    public List<LogFormatDefinition> definitions() {
+        return json.isEmpty()
+                ? List.of()
+                : List.of(SnakeCaseJson.read(json.getBytes(UTF_8), LogFormatDefinition[].class));
+    }
+
+    public LogFormats compiled() {
+        return json.isEmpty() ? LogFormats.NONE : COMPILED.get(json, _ -> LogFormats.of(definitions()));
+    }
+
+    /**
+     * Replaces the format of this name, or appends it.
+     *
+     * @throws SynapException INVALID_ARGUMENT, LIMIT_REACHED
+     */
+    public ProjectLogFormats with(LogFormatDefinition format) {
+        Map<String, LogFormatDefinition> all = new LinkedHashMap<>();
+        definitions().forEach(each -> all.put(each.name(), each));
+        all.put(format.name(), format);
+        byte[] stored = SnakeCaseJson.write(all.values());
+        if (stored.length > BYTES_MAX || all.size() > LogFormats.COUNT_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a project has at most " + LogFormats.COUNT_MAX + " formats, with " + BYTES_MAX + " bytes in all");
+        }
+        ProjectLogFormats changed = new ProjectLogFormats(new String(stored, UTF_8));
+        try {
+            var _ = changed.compiled();
+        } catch (IllegalArgumentException wrong) {
+            throw ExtensionRequest.invalid(String.valueOf(wrong.getMessage()));
+        }
+        return changed;
+    }
+
+    public ProjectLogFormats without(String name) {
+        List<LogFormatDefinition> rest =
+                definitions().stream().filter(each -> !each.name().equals(name)).toList();
+        return rest.isEmpty() ? NONE : new ProjectLogFormats(new String(SnakeCaseJson.write(rest), UTF_8));
+    }
+}
