@@ -72,7 +72,10 @@ public record HttpConfig(
                 pattern = HttpConfig.NETWORK,
                 form = "a list of IP addresses and networks, such as [127.0.0.1, 10.0.0.0/8, 'fd00::/8']",
                 about = "Trusted reverse proxies, whose X-Forwarded-For or Forwarded header names the client.")
-        List<String> trustedProxies) {
+        List<String> trustedProxies,
+
+        @Setting(value = "0", range = "0..65535", about = "Port for OTLP over gRPC, usually 4317; 0: none.")
+        int grpcPort) {
     /** The form that browsers send: lower case, without a path and without the default port. */
     static final String ORIGIN = "loopback"
             + "|(?!http:.*:80$|https:.*:443$)[a-z][a-z0-9+.-]*://"

@@ -77,6 +77,12 @@ record SettingConflict(List<String> paths, String message) {
         RespConfig resp = config.resp();
         withoutPort(conflicts, "http", http.enabled(), http.host());
         withoutPort(conflicts, "resp", resp.enabled(), resp.host());
+        boolean isRespPort = resp.enabled() && http.grpcPort() == resp.port() && overlap(http.host(), resp.host());
+        if (http.enabled() && http.grpcPort() != 0 && (isRespPort || http.grpcPort() == http.port())) {
+            conflicts.add(new SettingConflict(
+                    List.of("http.grpc_port", isRespPort ? "resp.port" : "http.port"),
+                    "both are " + http.grpcPort() + "; two listeners need two ports"));
+        }
         if (http.enabled()
                 && resp.enabled()
                 && http.port() == resp.port()

@@ -165,6 +165,7 @@ final class HttpWiring implements ServerAdmin {
         return new HttpApiServer.Setup(
                 http.host(),
                 http.port(),
+                http.grpcPort(),
                 tls,
                 peers,
                 config.server().eventLoopCount(),

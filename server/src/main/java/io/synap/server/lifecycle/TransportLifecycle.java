@@ -1,6 +1,7 @@
 package io.synap.server.lifecycle;
 
 import io.synap.server.core.socket.PortBindAwaiter;
+import io.synap.server.transport.http.HttpApiServer;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
@@ -21,6 +22,9 @@ final class TransportLifecycle {
         try {
             return PortBindAwaiter.await(starting);
         } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof HttpApiServer.GrpcPortException refused) {
+                throw refused;
+            }
             if (failed.getCause() instanceof IOException refused) {
                 throw new PortBindException(edge, host, port, refused);
             }

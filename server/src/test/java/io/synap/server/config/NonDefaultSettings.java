@@ -31,6 +31,7 @@ final class NonDefaultSettings {
         others.put("http.server_names", "synap, *.synap.svc");
         others.put("http.public_url", "https://example.com:8443/synap");
         others.put("http.trusted_proxies", "127.0.0.1, 10.0.0.0/8, fd00::/8");
+        others.put("http.grpc_port", "4317");
         others.put("sse.output_bytes_max", "2mb");
         others.put("sse.stall_seconds", "0");
         others.put("sse.ping_seconds", "30");

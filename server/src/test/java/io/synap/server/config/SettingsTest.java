@@ -103,7 +103,8 @@ class SettingsTest {
                 List.of("loopback"),
                 List.of(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                0);
     }
 
     private static RealtimeConfig defaultRealtime() {

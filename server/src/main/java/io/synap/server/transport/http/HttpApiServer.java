@@ -10,6 +10,7 @@ import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -23,6 +24,7 @@ public final class HttpApiServer {
      * Settings and services of the HTTP server.
      *
      * @param port 0 for any free port
+     * @param grpcPort for OTLP/gRPC; 0 for none
      * @param peers for connections to this port of other members of the cluster
      * @param loops number of event loops
      * @param origins which web pages may use the server
@@ -36,6 +38,7 @@ public final class HttpApiServer {
     public record Setup(
             String host,
             int port,
+            int grpcPort,
             ListenerTls tls,
             PeerTls peers,
             int loops,
@@ -48,6 +51,16 @@ public final class HttpApiServer {
             RequestIdGenerator requestIds,
             List<SubscriptionTransport.Factory> live,
             long stallMillis) {}
+
+    /** The gRPC port cannot be opened. */
+    public static final class GrpcPortException extends IOException {
+        GrpcPortException(Setup setup, Throwable cause) {
+            super(
+                    "cannot listen on " + setup.host() + ":" + setup.grpcPort() + " (http.grpc_port): "
+                            + cause.getMessage(),
+                    cause);
+        }
+    }
 
     private final Vertx vertx;
     private final String deployment;

@@ -62,7 +62,7 @@ final class HttpConnectionTracker {
         clients.add(state);
         connection.closeHandler(closed -> closed(connection));
         ChannelHandlerContext context = VertxInternals.handlerContext(connection);
-        if (connection.isSsl()) {
+        if (connection.isSsl() || http2) {
             // It has limited the time until here.
             context.pipeline().remove(IdleStateHandler.class);
         }

@@ -13,6 +13,7 @@ import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.tracing.RequestSpan;
+import io.synap.server.transport.http.grpc.GrpcCall;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
@@ -427,6 +428,9 @@ final class HttpLeaderForwarder {
         }
         exchange.loginAudit = null;
         exchange.status(from.statusCode());
+        if (exchange.request() instanceof GrpcCall call) {
+            return call.reply(from);
+        }
         to.setStatusCode(from.statusCode());
         EndToEndHeaders.copy(from.headers(), to.headers()::add);
         boolean isWhole = exchange.request().isEnded();

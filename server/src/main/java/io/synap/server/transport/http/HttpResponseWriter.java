@@ -10,6 +10,7 @@ import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.quota.ClientRateLimiter;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
+import io.synap.server.transport.http.grpc.GrpcCall;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Context;
@@ -92,6 +93,10 @@ final class HttpResponseWriter {
             endStream(exchange, response);
             return;
         }
+        if (exchange.request() instanceof GrpcCall call) {
+            sendGrpc(exchange, call);
+            return;
+        }
 
         putHead(exchange, response);
         LargeValueBody large = exchange.largeBody;
@@ -110,6 +115,16 @@ final class HttpResponseWriter {
         } else {
             end(exchange, body, response);
         }
+    }
+
+    private void sendGrpc(HttpServerExchange exchange, GrpcCall call) {
+        MultiMap headers = HttpHeaders.headers().add(HeaderNames.CONTENT_TYPE, exchange.contentType());
+        addReplyHeaders(exchange, headers);
+        addLimits(exchange, headers);
+        Buffer body = exchange.prepared == null ? exchange.out().toBuffer() : exchange.prepared;
+        Future<Void> sent = call.reply(exchange.status(), headers, body);
+        done(exchange, body.length());
+        exchange.connection.replied(sent);
     }
 
     /** Sends a piece of a body, the first with the head. Completes when the operating system has it. {@link #send} sends the last. */
@@ -258,12 +273,7 @@ final class HttpResponseWriter {
             headers.set(HeaderNames.ALLOW_CREDENTIALS, HeaderNames.TRUE);
             headers.set(HeaderNames.EXPOSE_HEADERS, HeaderNames.EXPOSED);
         }
-        @Nullable List<CharSequence> more = exchange.headers();
-        if (more != null) {
-            for (int i = 0; i < more.size(); i += 2) {
-                headers.set(more.get(i), more.get(i + 1));
-            }
-        }
+        addReplyHeaders(exchange, headers);
         HttpConnectionCloser.beforeReply(exchange);
         if (exchange.connection.isClosing()) {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -274,6 +284,15 @@ final class HttpResponseWriter {
             headers.remove(HeaderNames.UPGRADE);
         }
         addLimits(exchange, headers);
+    }
+
+    private static void addReplyHeaders(HttpServerExchange exchange, MultiMap headers) {
+        @Nullable List<CharSequence> more = exchange.headers();
+        if (more != null) {
+            for (int i = 0; i < more.size(); i += 2) {
+                headers.set(more.get(i), more.get(i + 1));
+            }
+        }
     }
 
     private static void addLimits(HttpServerExchange exchange, MultiMap headers) {

@@ -9,6 +9,7 @@ import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.transport.http.grpc.OtlpGrpcService;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.VerticleBase;
@@ -84,10 +85,28 @@ final class HttpVerticle extends VerticleBase {
                 .connectionHandler(connections::opened)
                 .requestHandler(requestHandler(dispatcher, connections))
                 .invalidRequestHandler(dispatcher::handleInvalid);
-        return server.listen(port, setup.host()).onSuccess(bound -> {
-            actualPort.set(bound.actualPort());
-            setup.tls().keepCurrent((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force));
-        });
+        return listen(server, port)
+                .onSuccess(bound -> actualPort.set(bound.actualPort()))
+                .compose(
+                        _ -> setup.grpcPort() == 0 ? Future.succeededFuture() : listenForGrpc(dispatcher, connections));
+    }
+
+    private Future<HttpServer> listen(HttpServer server, int number) {
+        return server.listen(number, setup.host())
+                .onSuccess(_ -> setup.tls()
+                        .keepCurrent((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force)));
+    }
+
+    /** It has its own port, because cleartext HTTP/2 would change how the HTTP port accepts and limits connections. */
+    private Future<HttpServer> listenForGrpc(HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
+        HttpServerOptions options = options(setup).setHttp2ClearTextEnabled(true);
+        setup.tls().secure(options);
+        offerHttp2(options, setup.limits());
+        HttpServer server = vertx.createHttpServer(options)
+                .connectionHandler(connections::opened)
+                .requestHandler(new OtlpGrpcService(vertx, dispatcher::handle));
+        return listen(server, setup.grpcPort())
+                .recover(failed -> Future.failedFuture(new HttpApiServer.GrpcPortException(setup, failed)));
     }
 
     private Handler<HttpServerRequest> requestHandler(

@@ -265,6 +265,7 @@ final class HttpServerFixture implements AutoCloseable {
         HttpApiServer.Setup setup = new HttpApiServer.Setup(
                 "127.0.0.1",
                 0,
+                0,
                 tls,
                 PeerTls.NONE,
                 2,

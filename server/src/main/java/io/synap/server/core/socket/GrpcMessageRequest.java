@@ -1,0 +1,100 @@
+package io.synap.server.core.socket;
+
+import io.vertx.core.Handler;
+import io.vertx.core.MultiMap;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.internal.http.HttpServerRequestInternal;
+import io.vertx.core.internal.http.HttpServerRequestWrapper;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A unary gRPC call as an HTTP request whose body is the message. Confined to its event loop.
+ *
+ * <p>It passes the message on while it arrives. vertx-grpc would buffer all of it, before the client is authenticated and outside the
+ * budgets for request bodies.
+ */
+public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
+    /** The compression flag and the length. */
+    private static final int PREFIX_BYTES = 5;
+
+    private final String path;
+    private final MultiMap headers;
+    private final Buffer prefix = Buffer.buffer(PREFIX_BYTES);
+    private long messageBytes;
+    private @Nullable Handler<Throwable> failed;
+
+    protected GrpcMessageRequest(HttpServerRequest request, String path, MultiMap headers) {
+        super((HttpServerRequestInternal) request);
+        this.path = path;
+        this.headers = headers;
+        request.handler(null).endHandler(null);
+    }
+
+    /** Answers a call whose stream has ended with more or less than one message. */
+    protected abstract void refuseMalformed(String reason);
+
+    @Override
+    public final String path() {
+        return path;
+    }
+
+    @Override
+    public final String uri() {
+        return path;
+    }
+
+    @Override
+    public final @Nullable String query() {
+        return null;
+    }
+
+    @Override
+    public final MultiMap headers() {
+        return headers;
+    }
+
+    @Override
+    public final HttpServerRequest handler(@Nullable Handler<Buffer> handler) {
+        delegate.handler(
+                handler == null
+                        ? null
+                        : part -> {
+                            int start = Math.min(part.length(), PREFIX_BYTES - prefix.length());
+                            prefix.appendBuffer(part, 0, start);
+                            messageBytes += part.length() - start;
+                            if (start < part.length()) {
+                                handler.handle(part.slice(start, part.length()));
+                            }
+                        });
+        return this;
+    }
+
+    @Override
+    public final HttpServerRequest exceptionHandler(@Nullable Handler<Throwable> handler) {
+        failed = handler;
+        delegate.exceptionHandler(handler);
+        return this;
+    }
+
+    @Override
+    public final HttpServerRequest endHandler(@Nullable Handler<Void> handler) {
+        delegate.endHandler(
+                handler == null
+                        ? null
+                        : _ -> {
+                            if (response().ended()
+                                    || (prefix.length() == PREFIX_BYTES && prefix.getUnsignedInt(1) == messageBytes)) {
+                                handler.handle(null);
+                                return;
+                            }
+                            String reason = "the call must have exactly one complete message";
+                            refuseMalformed(reason);
+                            if (failed != null) {
+                                failed.handle(new IOException(reason));
+                            }
+                        });
+        return this;
+    }
+}

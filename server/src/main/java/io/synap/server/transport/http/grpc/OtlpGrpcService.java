@@ -1,0 +1,71 @@
+package io.synap.server.transport.http.grpc;
+
+import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpVersion;
+import io.vertx.grpc.common.GrpcStatus;
+import io.vertx.grpc.common.WireFormat;
+import io.vertx.grpc.server.GrpcProtocol;
+import io.vertx.grpc.server.GrpcServer;
+import io.vertx.grpc.server.GrpcServerOptions;
+import io.vertx.grpc.server.GrpcServerRequest;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Serves OTLP/gRPC with the routes of OTLP/HTTP, whose messages are the same. Confined to one event loop. */
+public final class OtlpGrpcService implements Handler<HttpServerRequest> {
+    private static final Map<String, String> ROUTES = Map.of(
+            "/opentelemetry.proto.collector.logs.v1.LogsService/Export", "/v1/logs",
+            "/opentelemetry.proto.collector.trace.v1.TraceService/Export", "/v1/traces");
+
+    private final GrpcServer server;
+    private final Handler<HttpServerRequest> routes;
+
+    /** The result of the last call of the server, whose handler runs before it returns. */
+    private @Nullable GrpcServerRequest<Buffer, Buffer> accepted;
+
+    public OtlpGrpcService(Vertx vertx, Handler<HttpServerRequest> routes) {
+        this.routes = routes;
+        GrpcServerOptions options = new GrpcServerOptions()
+                .removeEnabledProtocol(GrpcProtocol.WEB)
+                .removeEnabledProtocol(GrpcProtocol.WEB_TEXT)
+                .removeEnabledProtocol(GrpcProtocol.TRANSCODING)
+                .removeEnabledFormat(WireFormat.JSON);
+        server = GrpcServer.server(vertx, options).callHandler(call -> accepted = call);
+    }
+
+    @Override
+    public void handle(HttpServerRequest request) {
+        if (request.version() != HttpVersion.HTTP_2) {
+            request.response()
+                    .setStatusCode(400)
+                    .end("this port serves gRPC; send OTLP/HTTP to http.port\n")
+                    .onComplete(_ -> request.connection().close());
+            return;
+        }
+        server.handle(request);
+        GrpcServerRequest<Buffer, Buffer> call = accepted;
+        accepted = null;
+        if (call == null) {
+            return;
+        }
+        request.response().putHeader("grpc-accept-encoding", "gzip");
+        String route = ROUTES.get(request.path());
+        String encoding = Objects.requireNonNullElse(call.encoding(), "identity");
+        if (route != null && (encoding.equals("identity") || encoding.equals("gzip"))) {
+            routes.handle(new GrpcCall(request, route, call.response()));
+        } else {
+            request.handler(null).endHandler(null);
+            var _ = call.response()
+                    .status(GrpcStatus.UNIMPLEMENTED)
+                    .statusMessage(
+                            route == null
+                                    ? "the server accepts only OTLP logs and traces"
+                                    : "the compression must be gzip or none")
+                    .end();
+        }
+    }
+}
