@@ -25,7 +25,10 @@ public record AiConfig(
                 about = "Loopback, link-local or other special addresses to which the name of a provider may resolve.")
         List<String> specialAddresses,
 
-        @Setting(value = "60000", range = "1..600000", about = "Timeout for all attempts at one provider.")
+        @Setting(
+                value = "60000",
+                range = "1..600000",
+                about = "Timeout until a provider starts its answer, over all attempts, and between its parts.")
         int timeoutMillis,
 
         @Setting(value = "3", range = "1..10", about = "Maximum number of attempts at one provider.")

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
@@ -68,7 +69,7 @@ public final class ExtensionWiring implements AutoCloseable {
                 .limit(new ExtensionMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         ExtensionContext dependencies = new ExtensionContext(metrics);
-        network = config.enabled() ? new LogSourceSockets(node) : null;
+        network = config.enabled() ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv())) : null;
         if (network != null) {
             List.of(
                             node.clock(),

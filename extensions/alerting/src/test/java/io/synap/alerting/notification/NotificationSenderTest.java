@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import io.synap.extension.http.WebhookClient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,25 +26,23 @@ class NotificationSenderTest {
         List<String> addresses = List.of();
 
         @Override
-        public CompletableFuture<List<InetAddress>> resolve(String host) {
+        public CompletableFuture<List<InetAddress>> resolve(URI url) {
             return CompletableFuture.completedFuture(
                     addresses.stream().map(InetAddress::ofLiteral).toList());
         }
 
-        @Override
-        public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
-            connected.add(address.getHostAddress());
-            return CompletableFuture.completedFuture(200);
-        }
+        
 
         @Override
         public CompletableFuture<?> send(
-                String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to) {
-            throw new AssertionError();
+                String method, URI url, List<InetAddress> checked, Map<String, String> headers, byte[] body, Receiver to) {
+checked.forEach(address -> connected.add(address.getHostAddress()));
+to.head(200, Map.of());
+return CompletableFuture.completedFuture(true);
         }
 
         @Override
-        public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+        public CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text) {
             throw new AssertionError();
         }
     }
@@ -72,6 +71,15 @@ class NotificationSenderTest {
     }
 
     @Test
+void nameWithAnUnderscoreIsCheckedLikeAnyOther() throws IOException, InterruptedException {
+outside.addresses = List.of("192.0.2.7");
+assertThatThrownBy(() -> send("http://my_hooks:81/", "my_hooks:80")).hasMessageEndingWith("the host my_hooks:81");
+assertThatThrownBy(() -> WebhookClient.url("http://my_hooks:80@other_host/")).hasMessageContaining("url must be");
+send(WebhookClient.url("http://my_hooks:81/"), "my_hooks:81");
+assertThat(outside.connected).containsExactly("192.0.2.7");
+}
+
+@Test
     void nameThatResolvesToASpecialAddressIsRefused() {
         for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "::ffff:127.0.0.1", "fe80::7")) {
             outside.addresses = List.of(address);
@@ -82,10 +90,10 @@ class NotificationSenderTest {
     }
 
     @Test
-    void connectionGoesToTheAddressThatWasChecked() throws IOException, InterruptedException {
-        outside.addresses = List.of("127.0.0.1", "192.0.2.7");
+    void connectionGoesToTheAddressesThatWereChecked() throws IOException, InterruptedException {
+        outside.addresses = List.of("127.0.0.1", "192.0.2.7", "192.0.2.8");
         send("https://hooks.example/", "hooks.example");
 
-        assertThat(outside.connected).containsExactly("192.0.2.7");
+        assertThat(outside.connected).containsExactly("192.0.2.7", "192.0.2.8");
     }
 }

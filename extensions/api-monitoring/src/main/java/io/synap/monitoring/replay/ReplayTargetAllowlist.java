@@ -60,8 +60,8 @@ final class ReplayTargetAllowlist {
         return URI.create(base + legal + (query.isEmpty() ? "" : "?" + PercentEncoding.legal(query)));
     }
 
-    InetAddress address(URI url, List<InetAddress> resolved) {
-        return hosts.address(url, resolved);
+    List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
+        return hosts.addresses(url, resolved);
     }
 
     /** Proxies and servers decode a path at different steps, so each form of it must pass. */

@@ -130,11 +130,11 @@ final class RequestReplayer {
         }
         try {
             long deadline = System.nanoTime() + settings.timeout().toNanos();
-            InetAddress address = targets.address(url, await(outboundTransport.resolve(url.getHost()), deadline));
+            List<InetAddress> addresses = targets.addresses(url, await(outboundTransport.resolve(url), deadline));
             Response response = new Response(bytesMax);
             starting.run();
             CompletableFuture<?> sent =
-                    outboundTransport.send(outgoing.method, url, address, outgoing.headers, outgoing.body, response);
+                    outboundTransport.send(outgoing.method, url, addresses, outgoing.headers, outgoing.body, response);
             try {
                 var _ = await(CompletableFuture.anyOf(response.end, sent), deadline);
             } finally {

@@ -63,7 +63,7 @@ class RequestReplayerTest {
                     0),
             new HttpAndMailTransport() {
                 @Override
-                public CompletableFuture<List<InetAddress>> resolve(String host) {
+                public CompletableFuture<List<InetAddress>> resolve(URI url) {
                     return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address)));
                 }
 
@@ -71,22 +71,17 @@ class RequestReplayerTest {
                 public CompletableFuture<?> send(
                         String method,
                         URI url,
-                        InetAddress to,
+                        List<InetAddress> to,
                         Map<String, String> headers,
                         byte[] body,
                         Receiver receiver) {
-                    sent.add(url.getHost() + " " + url.getRawPath() + " " + to.getHostAddress());
+                    sent.add(url.getHost() + " " + url.getRawPath() + " "
+                            + to.getFirst().getHostAddress());
                     return target.apply(receiver);
                 }
 
                 @Override
-                public CompletableFuture<Integer> post(
-                        URI url, InetAddress to, Map<String, String> headers, byte[] body) {
-                    throw new AssertionError();
-                }
-
-                @Override
-                public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+                public CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text) {
                     throw new AssertionError();
                 }
             });

@@ -8,7 +8,10 @@ import java.net.URISyntaxException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The hosts that one setting allows the server to call. Immutable. */
@@ -20,6 +23,9 @@ public final class AllowedHosts {
             Range.all("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
                     // Of IPv6 only 2000::/3 is ordinary, without the ranges that contain an address of IPv4.
                     + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
+
+    /** {@link URI} has no host and no port if the name has an underscore, as the names of containers often do. */
+    private static final Pattern NAME_WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::(\\d{1,5}))?");
 
     private record Range(InetAddress first, int bits) {
         static List<Range> all(String ranges) {
@@ -55,10 +61,10 @@ public final class AllowedHosts {
             URI url = new URI(text);
             boolean isHttp = "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
             boolean isValid = isHttp
-                    && url.getHost() != null
+                    && !host(url).isEmpty()
                     && url.getRawUserInfo() == null
-                    && url.getPort() != 0
-                    && url.getPort() <= PORT_MAX;
+                    && port(url) != 0
+                    && port(url) <= PORT_MAX;
             return isValid ? Optional.of(url.toASCIIString()) : Optional.empty();
         } catch (URISyntaxException malformed) {
             return Optional.empty();
@@ -67,24 +73,29 @@ public final class AllowedHosts {
 
     /** @throws SynapException if the host of the URL is not allowed */
     public void check(URI url) {
-        if (!isListed(url.getHost(), port(url))) {
-            throw new SynapException(refusal, setting + " does not have the host " + url.getHost() + ":" + port(url));
+        if (!isListed(host(url), port(url))) {
+            throw new SynapException(refusal, setting + " does not have the host " + host(url) + ":" + port(url));
         }
     }
 
-    /** The first of the addresses of an allowed URL to which the server may connect. */
-    public InetAddress address(URI url, List<InetAddress> resolved) {
-        return resolved.stream()
+    /**
+     * Those of the addresses of an allowed URL to which the server may connect.
+     *
+     * @param resolved empty if only a proxy can resolve the name
+     */
+    public List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
+        List<InetAddress> allowed = resolved.stream()
                 .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
                         || isListed(address.getHostAddress(), port(url)))
-                .findFirst()
-                .orElseThrow(() -> new SynapException(
-                        refusal,
-                        url.getHost() + " resolves to "
-                                + resolved.stream()
-                                        .map(InetAddress::getHostAddress)
-                                        .toList()
-                                + "; " + setting + " must have such a special address itself"));
+                .toList();
+        if (allowed.isEmpty() && !resolved.isEmpty()) {
+            throw new SynapException(
+                    refusal,
+                    host(url) + " resolves to "
+                            + resolved.stream().map(InetAddress::getHostAddress).toList() + "; " + setting
+                            + " must have such a special address itself");
+        }
+        return allowed;
     }
 
     private boolean isListed(String host, int port) {
@@ -106,8 +117,18 @@ public final class AllowedHosts {
         }
     }
 
+    /** Empty if the URL has none. */
+    public static String host(URI url) {
+        Matcher name = NAME_WITH_UNDERSCORE.matcher(String.valueOf(url.getRawAuthority()));
+        return name.matches() ? name.group(1) : Objects.requireNonNullElse(url.getHost(), "");
+    }
+
     /** Also of a URL that names none. */
     public static int port(URI url) {
+        Matcher name = NAME_WITH_UNDERSCORE.matcher(String.valueOf(url.getRawAuthority()));
+        if (name.matches() && name.group(2) != null) {
+            return Integer.parseInt(name.group(2));
+        }
         return url.getPort() >= 0 ? url.getPort() : url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
     }
 }

@@ -16,23 +16,22 @@ public interface HttpAndMailTransport {
         void body(byte[] part);
     }
 
-    CompletableFuture<List<InetAddress>> resolve(String host);
+    /** The addresses of the host of a URL. None if only the proxy for HTTPS can resolve it. */
+    CompletableFuture<List<InetAddress>> resolve(URI url);
 
     /**
-     * Sends a POST to this address, whatever the host of the URL resolves to, and follows no redirect. The result is the status.
-     * Cancelling it closes the connection.
+     * Sends a request to the first of these addresses that accepts a connection, and follows no redirect. The result is complete
+     * after the last part of the answer. Cancelling it closes the connection.
      */
-    CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body);
-
-    /** As {@link #post} with any method, and reads the answer. The result is complete after its last part. */
     CompletableFuture<?> send(
-            String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to);
+            String method, URI url, List<InetAddress> addresses, Map<String, String> headers, byte[] body, Receiver to);
 
     /**
-     * Sends plain text. Cancelling the result closes the connection.
+     * Sends plain text. The result has the recipients that the server has accepted; cancelling it closes the connection. It fails with a
+     * {@link DeliveryException} if the only recipient is refused.
      *
      * @param id for the Message-ID
      * @param subject one line
      */
-    CompletableFuture<?> mail(String id, List<String> to, String subject, String text);
+    CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text);
 }

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
-/** Sends signed requests to the hosts that one setting allows. Thread-safe. */
+/** Sends webhooks to the hosts that one setting allows. Thread-safe. */
 public final class WebhookClient {
     private static final int URL_CHARS_MAX = 2000;
 
@@ -48,24 +50,50 @@ public final class WebhookClient {
         hosts.check(url);
     }
 
+    /** Sends a signed request, and returns the status of a successful answer. See {@link #send}. */
+    public int post(URI url, String secret, String id, byte[] body, Duration wait)
+            throws IOException, InterruptedException {
+        WebhookResponse response = send(
+                url,
+                WebhookSignature.headers(secret, id, clock.instant().getEpochSecond(), body),
+                body,
+                List.of(secret),
+                wait);
+        if (response.status() / 100 != 2) {
+            throw response.failure(false);
+        }
+        return response.status();
+    }
+
     /**
-     * Returns the status of a successful answer.
+     * Sends a POST, and returns the response with any status.
      *
+     * @param secrets what the response must not show, besides the path and the query
      * @param wait for the name, and again for the answer
      * @throws SynapException if the host or its address is not allowed
      */
-    public int post(URI url, String secret, String id, byte[] body, Duration wait)
+    public WebhookResponse send(URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration wait)
             throws IOException, InterruptedException {
         check(url);
-        InetAddress address = hosts.address(url, await(outboundTransport.resolve(url.getHost()), wait));
-        Map<String, String> headers =
-                WebhookSignature.headers(secret, id, clock.instant().getEpochSecond(), body);
-        int status = await(outboundTransport.post(url, address, headers, body), wait);
-        if (status / 100 != 2) {
-            throw new IOException(
-                    "the receiver has answered " + status + (status / 100 == 3 ? "; redirects are not followed" : ""));
+        List<InetAddress> addresses = hosts.addresses(url, await(outboundTransport.resolve(url), wait));
+        Stream<String> ofUrl = Stream.of(url.getRawPath(), url.getPath(), url.getRawQuery(), url.getQuery())
+                .filter(Objects::nonNull);
+        WebhookResponse response =
+                new WebhookResponse(Stream.concat(secrets.stream(), ofUrl).toList(), clock);
+        CompletableFuture<?> sent = outboundTransport.send("POST", url, addresses, headers, body, response);
+        var _ = sent.whenComplete((_, failure) -> {
+            if (failure != null) {
+                response.status.completeExceptionally(failure);
+            }
+            response.end.complete(true);
+        });
+        try {
+            var _ = await(response.status, wait);
+            var _ = response.end.join();
+            return response;
+        } finally {
+            sent.cancel(true);
         }
-        return status;
     }
 
     public static <T> T await(CompletableFuture<T> result, Duration wait) throws IOException, InterruptedException {
@@ -76,6 +104,9 @@ public final class WebhookClient {
             throw new IOException("no answer within " + time, late);
         } catch (ExecutionException failed) {
             Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+            if (cause instanceof DeliveryException refused) {
+                throw refused;
+            }
             throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), failed);
         } finally {
             result.cancel(true);

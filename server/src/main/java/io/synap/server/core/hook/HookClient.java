@@ -6,7 +6,9 @@ import io.synap.extension.http.WebhookSignature;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.limit.RequestHeapBudget;
+import io.synap.server.core.socket.ConnectionRace;
 import io.synap.server.core.socket.HttpClientFactory;
+import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonObjectReader;
 import io.vertx.core.Context;
@@ -20,9 +22,15 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetAddress;
+import java.net.SocketException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -64,6 +72,11 @@ public final class HookClient {
     private int sessions;
 
     private @Nullable HttpClient client;
+    private boolean hasProxy;
+
+    /** The address that has accepted a connection after the backend's first address had not. */
+    private @Nullable SocketAddress fallback;
+
     private @Nullable Promise<Void> stopped;
 
     /** @param permits limits the calls that clients of all event loops wait for */
@@ -176,11 +189,28 @@ public final class HookClient {
                     .setConnectTimeout(settings.timeoutMillis())
                     .setKeepAliveTimeout(IDLE_SECONDS_MAX)
                     .setTcpNoDelay(true);
+            new ProxyEnvironment(System.getenv())
+                    .proxyFor(URI.create(settings.url()), List.of())
+                    .ifPresent(options::setProxyOptions);
+            hasProxy = options.getProxyOptions() != null;
             present = HttpClientFactory.create(
                     context.owner(), options, new PoolOptions().setHttp1MaxSize(settings.connectionsMax()));
             client = present;
         }
         return present;
+    }
+
+    private Future<HttpClientRequest> open(HttpClient sender, RequestOptions options) {
+        return sender.request(options.setServer(fallback)).recover(failure -> {
+            fallback = null;
+            if (hasProxy || !(failure instanceof SocketException)) {
+                return Future.failedFuture(failure);
+            }
+            return context.executeBlocking(() -> List.of(InetAddress.getAllByName(options.getHost())))
+                    .compose(all -> ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(all)))
+                    .onSuccess(opened -> fallback = ConnectionRace.server(
+                            opened.connection().remoteAddress().hostAddress(), options.getPort()));
+        });
     }
 
     /** One request. It follows no redirect. */
@@ -214,7 +244,7 @@ public final class HookClient {
                         .setMethod(HttpMethod.POST)
                         .setAbsoluteURI(settings.url())
                         .setConnectTimeout(2L * settings.timeoutMillis());
-                sender.request(options).onComplete(this::send, this::broken);
+                open(sender, options).onComplete(this::send, this::broken);
             });
             return result;
         }

@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle.network;
 
+import io.synap.extension.http.DeliveryException;
 import io.synap.extension.http.HttpAndMailTransport;
-import io.synap.logs.ingest.source.LogSourceTransport;
 import io.synap.protocol.text.FilePaths;
 import io.synap.protocol.text.TextEncoding;
 import io.synap.server.config.LogsConfig;
@@ -12,12 +12,14 @@ import io.vertx.ext.mail.LoginOption;
 import io.vertx.ext.mail.MailClient;
 import io.vertx.ext.mail.MailConfig;
 import io.vertx.ext.mail.MailMessage;
+import io.vertx.ext.mail.SMTPException;
 import io.vertx.ext.mail.StartTLSOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,11 +39,11 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
 
     /** A lookup cannot be interrupted, and would hold the carrier of a virtual thread. */
     @Override
-    public CompletableFuture<List<InetAddress>> resolve(String host) {
+    public CompletableFuture<List<InetAddress>> resolve(URI url) {
         CompletableFuture<List<InetAddress>> result = new CompletableFuture<>();
         Thread.ofPlatform().name("synap-logs-resolver").daemon().start(() -> {
             try {
-                result.complete(network.resolve(host));
+                result.complete(network.resolve(url));
             } catch (IOException failed) {
                 result.completeExceptionally(failed);
             }
@@ -50,25 +52,21 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
     }
 
     @Override
-    public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
-        CompletableFuture<LogSourceTransport.Response> response =
-                network.send("POST", url, address, headers, body, null);
-        CompletableFuture<Integer> status = response.thenApply(LogSourceTransport.Response::status);
-        var _ = status.whenComplete((code, failure) -> response.cancel(true));
-        return status;
-    }
-
-    @Override
     public CompletableFuture<?> send(
-            String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to) {
-        return network.send(method, url, address, headers, body, to);
+            String method,
+            URI url,
+            List<InetAddress> addresses,
+            Map<String, String> headers,
+            byte[] body,
+            Receiver to) {
+        return network.send(method, url, addresses, headers, body, to);
     }
 
     @Override
-    public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+    public CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text) {
         MailConfig smtp;
         try {
-            smtp = smtp();
+            smtp = smtp().setAllowRcptErrors(to.size() > 1).setPipelining(false);
         } catch (IOException failed) {
             return CompletableFuture.failedFuture(
                     new IOException("logs.smtp_password_file or logs.smtp_ca_file cannot be read", failed));
@@ -81,17 +79,31 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
                 .addHeader("Message-ID", "<" + id + "@" + smtp.getOwnHostname() + ">")
                 .addHeader("Auto-Submitted", "auto-generated");
         Vertx vertx = network.vertx();
-        CompletableFuture<Object> result = new CompletableFuture<>();
+        CompletableFuture<List<String>> result = new CompletableFuture<>();
         vertx.runOnContext(_ -> {
             // A client for each message, because only closing a client ends its connection.
             MailClient client = MailClient.create(vertx, smtp);
             var _ = result.whenComplete((sent, failure) -> client.close());
-            client.sendMail(message)
-                    .onComplete(
-                            result::complete,
-                            failure -> result.completeExceptionally(OutboundHttpRequest.reason(failure)));
+            client.sendMail(message).onComplete(sent -> result.complete(sent.getRecipients()), failure -> {
+                if (String.valueOf(failure.getMessage()).startsWith("no recipient addresses were accepted")) {
+                    result.complete(List.of());
+                } else {
+                    result.completeExceptionally(reason(failure, to));
+                }
+            });
         });
         return result;
+    }
+
+    private static Throwable reason(Throwable failure, List<String> to) {
+        // Only the message tells this refusal from that of the login or the sender.
+        return failure instanceof SMTPException refused
+                        && String.valueOf(refused.getMessage()).startsWith("recipient address")
+                ? new DeliveryException(
+                        "the mail server refuses " + to.getFirst() + ": " + refused.getReplyMessage(),
+                        refused.isPermanent(),
+                        Duration.ZERO)
+                : OutboundHttpRequest.reason(failure);
     }
 
     /** It reads the files each time, so they can be replaced while the server runs. */

@@ -1,10 +1,12 @@
 package io.synap.server.lifecycle.network;
 
+import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.HttpAndMailTransport.Receiver;
 import io.synap.logs.ingest.source.LogSourceTransport;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.HttpClientFactory;
+import io.synap.server.core.socket.ProxyEnvironment;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
@@ -16,6 +18,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +38,7 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     private static final int CONNECT_MILLIS_MAX = 5_000;
 
     private final DataNode node;
+    private final ProxyEnvironment proxies;
     private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
     /** Guarded by this; null until a URL is polled. */
     private @Nullable Web web;
@@ -42,7 +46,8 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     private record Web(Vertx vertx, HttpClient client) {}
 
     /** Opens nothing. */
-    public LogSourceSockets(DataNode node) {
+    public LogSourceSockets(DataNode node, ProxyEnvironment proxies) {
+        this.proxies = proxies;
         this.node = node;
     }
 
@@ -93,33 +98,43 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     }
 
     @Override
-    public List<InetAddress> resolve(String host) throws IOException {
-        return List.of(InetAddress.getAllByName(host));
+    public List<InetAddress> resolve(URI url) throws IOException {
+        try {
+            return List.of(InetAddress.getAllByName(AllowedHosts.host(url)));
+        } catch (UnknownHostException unknown) {
+            // In many closed networks only the proxy resolves public names.
+            if (url.getScheme().equalsIgnoreCase("https")
+                    && proxies.proxyFor(url, List.of()).isPresent()) {
+                return List.of();
+            }
+            throw unknown;
+        }
     }
 
     @Override
     public CompletableFuture<Response> get(
-            URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax) {
+            URI url, List<InetAddress> addresses, Map<String, String> headers, long from, int bytesMax) {
         Web used = web();
         return new OutboundHttpRequest("GET", from, bytesMax, null)
-                .start(used.vertx(), used.client(), url, address, headers, null);
+                .start(used.vertx(), used.client(), url, addresses, proxies.proxyFor(url, addresses), headers, null);
     }
 
     /** As {@link #get}; the body of the answer goes only to the receiver. */
     CompletableFuture<Response> send(
             String method,
             URI url,
-            InetAddress address,
+            List<InetAddress> addresses,
             Map<String, String> headers,
             byte[] body,
-            @Nullable Receiver to) {
+            Receiver to) {
         Web used = web();
         return new OutboundHttpRequest(method, 0, 0, to)
                 .start(
                         used.vertx(),
                         used.client(),
                         url,
-                        address,
+                        addresses,
+                        proxies.proxyFor(url, addresses),
                         headers,
                         body.length == 0 ? null : Buffer.buffer(body));
     }

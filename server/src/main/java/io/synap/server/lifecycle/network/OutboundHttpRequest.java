@@ -1,24 +1,30 @@
 package io.synap.server.lifecycle.network;
 
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.util.NetUtil;
 import io.synap.extension.http.AllowedHosts;
 import io.synap.extension.http.HttpAndMailTransport.Receiver;
 import io.synap.logs.ingest.source.LogSourceTransport.Response;
+import io.synap.server.core.socket.ConnectionRace;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.SocketAddress;
+import io.vertx.core.net.ProxyOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -48,16 +54,15 @@ final class OutboundHttpRequest {
             Vertx vertx,
             HttpClient client,
             URI url,
-            InetAddress address,
+            List<InetAddress> addresses,
+            Optional<ProxyOptions> proxy,
             Map<String, String> headers,
             @Nullable Buffer posted) {
         boolean secure = url.getScheme().equalsIgnoreCase("https");
         int port = AllowedHosts.port(url);
-        // The host is for the header and the certificate only.
         RequestOptions options = new RequestOptions()
                 .setMethod(method)
-                .setServer(SocketAddress.inetSocketAddress(port, address.getHostAddress()))
-                .setHost(url.getHost())
+                .setHost(AllowedHosts.host(url))
                 .setPort(port)
                 .setSsl(secure)
                 .setFollowRedirects(false)
@@ -68,7 +73,9 @@ final class OutboundHttpRequest {
             options.putHeader("range", "bytes=" + from + "-");
         }
         // On the event loop the handlers are set before the body arrives.
-        vertx.runOnContext(_ -> client.request(options)
+        vertx.runOnContext(_ -> (proxy.isPresent()
+                        ? client.request(through(proxy.get(), options, url, addresses))
+                        : ConnectionRace.open(vertx, client, options, addresses))
                 .compose(request -> {
                     var _ = result.whenComplete(
                             (response, failure) -> request.connection().close());
@@ -78,6 +85,26 @@ final class OutboundHttpRequest {
                 })
                 .onFailure(this::fail));
         return result;
+    }
+
+    /**
+     * A proxy that resolves the name again could reach an address that is not allowed. With TLS the certificate proves the name before
+     * the request is sent. Without TLS the proxy gets the address that was checked.
+     */
+    private static RequestOptions through(
+            ProxyOptions proxy, RequestOptions options, URI url, List<InetAddress> addresses) {
+        if (options.isSsl()) {
+            return options.setProxyOptions(proxy);
+        }
+        if (proxy.getUsername() != null) {
+            byte[] credentials = (proxy.getUsername() + ":" + proxy.getPassword()).getBytes(StandardCharsets.UTF_8);
+            options.putHeader(
+                    "proxy-authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
+        }
+        String address = NetUtil.toSocketAddressString(addresses.getFirst().getHostAddress(), options.getPort());
+        return options.setServer(ConnectionRace.server(proxy.getHost(), proxy.getPort()))
+                .putHeader("host", url.getRawAuthority())
+                .setURI("http://" + address + options.getURI());
     }
 
     /** The messages of the decoders quote the answer, which can repeat a secret of the request. */

@@ -251,8 +251,9 @@ class JobsTest {
                     if (method.getName().equals("resolve")) {
                         return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address.get())));
                     }
-                    connected.add(arguments[1]);
-                    return CompletableFuture.completedFuture(204);
+                    connected.addAll((List<?>) arguments[2]);
+                    ((HttpAndMailTransport.Receiver) arguments[5]).head(204, Map.of());
+                    return CompletableFuture.completedFuture(true);
                 });
         JobService service = TestServer.logs(SERVER.server()).runtime().get(JobService.class);
         JobService own = new JobService(

@@ -28,10 +28,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,26 +61,26 @@ class AiGuardsTest {
         volatile Function<Receiver, CompletableFuture<?>> answer = text("OK");
 
         @Override
-        public CompletableFuture<List<InetAddress>> resolve(String host) {
+        public CompletableFuture<List<InetAddress>> resolve(URI url) {
             return CompletableFuture.completedFuture(
                     addresses.stream().map(InetAddress::ofLiteral).toList());
         }
 
         @Override
         public CompletableFuture<?> send(
-                String method, URI url, InetAddress address, Map<String, String> headers, byte[] body, Receiver to) {
+                String method,
+                URI url,
+                List<InetAddress> checked,
+                Map<String, String> headers,
+                byte[] body,
+                Receiver to) {
             CompletableFuture<?> end = answer.apply(to);
-            sent.add(new Sent(address.getHostAddress(), headers, System.nanoTime(), end));
+            sent.add(new Sent(checked.getFirst().getHostAddress(), headers, System.nanoTime(), end));
             return end;
         }
 
         @Override
-        public CompletableFuture<Integer> post(URI url, InetAddress address, Map<String, String> headers, byte[] body) {
-            throw new AssertionError();
-        }
-
-        @Override
-        public CompletableFuture<?> mail(String id, List<String> to, String subject, String text) {
+        public CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text) {
             throw new AssertionError();
         }
     }
@@ -290,10 +292,30 @@ class AiGuardsTest {
     }
 
     @Test
+    @Tag("nightly")
+    void timeoutStartsAgainWithEachPartOfTheAnswer() {
+        ai = with("logs.ai.timeout_millis=500", "logs.ai.attempts=1");
+        CompletableFuture<Boolean> streamed = new CompletableFuture<>();
+        network.answer = to -> {
+            to.head(200, Map.of());
+            to.body(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
+            var _ = streamed.completeOnTimeout(true, 1, TimeUnit.SECONDS);
+            Thread.ofPlatform()
+                    .start(() -> Eventually.until(() -> {
+                        to.body(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
+                        return streamed.isDone();
+                    }));
+            return new CompletableFuture<>();
+        };
+        fails("not continued its answer within 500 ms");
+        assertThat(streamed).isDone();
+    }
+
+    @Test
     void providerThatHangsOrDripsIsCutOff() {
         ai = with("logs.ai.timeout_millis=100");
         network.answer = _ -> new CompletableFuture<>();
-        fails("not finished within 100 ms");
+        fails("not started its answer within 100 ms");
         network.answer = to -> {
             CompletableFuture<Boolean> end = new CompletableFuture<>();
             to.head(200, Map.of());
@@ -304,7 +326,7 @@ class AiGuardsTest {
                     }));
             return end;
         };
-        fails("not finished within 100 ms");
+        fails("not started its answer within 100 ms");
         assertThat(network.sent).hasSize(2).allMatch(each -> each.end().isCancelled());
     }
 

@@ -18,6 +18,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
 
     private static final int OWN_BYTES = 512 << 10;
     private static final int SAID_CHARS_MAX = 300;
+    private static final Duration STREAM_MAX = Duration.ofHours(1);
     private static final int CAUSES_MAX = 10;
     private static final int KEY_PART_CHARS = 8;
     private static final Pattern WORD = Pattern.compile("\\S+");
@@ -67,7 +69,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private final HttpAndMailTransport outboundTransport;
     private final Clock clock;
     private final AiRequest question;
-    private final long deadlineNanos;
+    private final long startNanos = System.nanoTime();
+    private long deadlineNanos;
 
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
     private final StringBuilder data = new StringBuilder();
@@ -124,7 +127,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
      * @throws AiProviderFailure unless the provider has sent events
      */
     void post(URI url, Map<String, String> headers, byte[] body, Events to) throws IOException, InterruptedException {
-        CompletableFuture<?> response = outboundTransport.send("POST", url, address(url), headers, body, this);
+        CompletableFuture<?> response = outboundTransport.send("POST", url, addresses(url), headers, body, this);
         mayHaveArrived = true;
         try {
             var _ = response.whenComplete((_, _) -> news().complete(true));
@@ -165,23 +168,23 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
         return status == 200 || (status == 0 && mayHaveArrived);
     }
 
-    private InetAddress address(URI url) throws IOException, InterruptedException {
+    private List<InetAddress> addresses(URI url) throws IOException, InterruptedException {
         List<String> hosts = new ArrayList<>(settings.specialAddresses());
-        hosts.add(provider.url().getHost());
-        if (provider.url().getHost().equalsIgnoreCase("localhost")) {
+        hosts.add(AllowedHosts.host(provider.url()));
+        if (AllowedHosts.host(provider.url()).equalsIgnoreCase("localhost")) {
             hosts.addAll(List.of("127.0.0.1", "::1"));
         }
         AllowedHosts allowed = new AllowedHosts("logs.ai.special_addresses", hosts, ErrorCode.AI_REFUSED);
         try {
             allowed.check(url);
-            CompletableFuture<List<InetAddress>> resolved = outboundTransport.resolve(url.getHost());
+            CompletableFuture<List<InetAddress>> resolved = outboundTransport.resolve(url);
             if (!question.await(resolved, deadlineNanos)) {
                 throw late();
             }
             if (resolved.isCompletedExceptionally()) {
                 throw unreachable(resolved.exceptionNow());
             }
-            return allowed.address(url, resolved.resultNow());
+            return allowed.addresses(url, resolved.resultNow());
         } catch (SynapException refused) {
             throw misconfigured(String.valueOf(refused.getMessage()));
         }
@@ -261,10 +264,24 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
             String whole = data.toString().strip();
             if (!whole.isEmpty() && !isOver) {
                 isOver = to.accept(name, whole, checked(whole));
+                // A comment or a ping only shows that the connection is open.
+                if (!name.equals("ping")) {
+                    extendDeadline();
+                }
             }
             data.setLength(0);
             name = "";
         }
+    }
+
+    private void extendDeadline() {
+        long now = System.nanoTime();
+        if (!isOver && now - startNanos > STREAM_MAX.toNanos()) {
+            throw new AiProviderFailure(
+                    AiProviderFailure.Kind.TIMEOUT,
+                    "the answer has not ended within " + STREAM_MAX.toMinutes() + " minutes; choose a faster model");
+        }
+        deadlineNanos = now + settings.timeout().toNanos();
     }
 
     /** The library overlooks errors in the streams of OpenAI and Gemini. */
@@ -336,8 +353,8 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private AiProviderFailure late() {
         return new AiProviderFailure(
                 AiProviderFailure.Kind.TIMEOUT,
-                "the provider has not finished within " + settings.timeout().toMillis()
-                        + " ms; try again, or raise logs.ai.timeout_millis");
+                "the provider has not " + (events == 0 ? "started" : "continued") + " its answer within "
+                        + settings.timeout().toMillis() + " ms; try again, or raise logs.ai.timeout_millis");
     }
 
     private static AiProviderFailure tooMuch(String what) {

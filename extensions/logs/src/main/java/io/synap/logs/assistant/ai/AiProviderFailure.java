@@ -1,14 +1,11 @@
 package io.synap.logs.assistant.ai;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.extension.http.RetryAfterHeader;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Why a provider call failed, and what the user can do. */
@@ -35,7 +32,6 @@ final class AiProviderFailure extends RuntimeException {
     }
 
     private static final Pattern USAGE_OPTION = Pattern.compile("stream_options|include_usage");
-    private static final Pattern SECONDS = Pattern.compile("(\\d{1,9})(\\.\\d{1,9})?s?");
 
     /** The errors in a stream have no status. OpenAI and Anthropic name them. */
     private static final Map<String, Integer> STATUS_BY_TYPE = Map.of(
@@ -118,17 +114,7 @@ final class AiProviderFailure extends RuntimeException {
 
     /** From the header, which has seconds or a date, or from the details of Gemini's error. It is rounded up. */
     static Duration retryAfter(String header, JsonNode error, Instant now) {
-        Matcher seconds =
-                SECONDS.matcher(header.isEmpty() ? error.findPath("retryDelay").asText() : header);
-        if (seconds.matches()) {
-            return Duration.ofSeconds(Long.parseLong(seconds.group(1)) + (seconds.group(2) == null ? 0 : 1));
-        }
-        try {
-            long end = ZonedDateTime.parse(header, DateTimeFormatter.RFC_1123_DATE_TIME)
-                    .toEpochSecond();
-            return Duration.ofSeconds(Math.clamp(end - now.getEpochSecond(), 0, Integer.MAX_VALUE));
-        } catch (DateTimeParseException none) {
-            return Duration.ZERO;
-        }
+        return RetryAfterHeader.parse(
+                header.isEmpty() ? error.findPath("retryDelay").asText() : header, now);
     }
 }

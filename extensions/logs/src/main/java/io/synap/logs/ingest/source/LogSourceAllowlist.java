@@ -85,9 +85,9 @@ final class LogSourceAllowlist {
         return command;
     }
 
-    /** The first of the addresses of an allowed URL to which a source may connect. */
-    InetAddress address(URI url, List<InetAddress> resolved) {
-        return hosts.address(url, resolved);
+    /** Those of the addresses of an allowed URL to which a source may connect. */
+    List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
+        return hosts.addresses(url, resolved);
     }
 
     private static SynapException refused(String message) {

@@ -38,15 +38,17 @@ public interface LogSourceTransport {
     /** @param receiver gets the sender and the bytes of each datagram, on one thread */
     Port listenUdp(String host, int port, BiConsumer<InetAddress, byte[]> receiver) throws IOException;
 
-    List<InetAddress> resolve(String host) throws IOException;
+    /** The addresses of the host of a URL. None if only the proxy for HTTPS can resolve it. */
+    List<InetAddress> resolve(URI url) throws IOException;
 
     /**
-     * Sends a GET to this address, whatever the host of the URL resolves to, and follows no redirect. Cancelling the result
+     * Sends a GET to the first of these addresses that accepts a connection, and follows no redirect. Cancelling the result
      * closes the connection.
      *
      * @param from the first byte of the body that is wanted; the bytes before it are skipped if the server sends them
      */
-    CompletableFuture<Response> get(URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax);
+    CompletableFuture<Response> get(
+            URI url, List<InetAddress> addresses, Map<String, String> headers, long from, int bytesMax);
 
     /**
      * Counts a file that stays open among the connections of the process.

@@ -77,17 +77,17 @@ final class LogUrlPoller implements LogSourceReader {
         if (status.equals(LogSourceStatus.BACKLOG_FULL)) {
             return source.intervalMillis();
         }
-        InetAddress address = allowed.address(url, network.resolve(url.getHost()));
+        List<InetAddress> addresses = allowed.addresses(url, network.resolve(url));
         requests.acquireUninterruptibly();
         try {
-            return !isStopped.getAsBoolean() && poll(address) ? 0 : source.intervalMillis();
+            return !isStopped.getAsBoolean() && poll(addresses) ? 0 : source.intervalMillis();
         } finally {
             requests.release();
         }
     }
 
     /** Returns whether there is more to read. */
-    private boolean poll(InetAddress address) throws IOException {
+    private boolean poll(List<InetAddress> addresses) throws IOException {
         Position before = position == null ? stored() : position;
         position = before;
         // A short answer is read whole: a server that forgets what it has sent must not be asked twice.
@@ -95,7 +95,7 @@ final class LogUrlPoller implements LogSourceReader {
                 before.cursor().offset() < PART_BYTES / 2 ? 0 : before.cursor().partStart();
         Map<String, String> headers = new HashMap<>(source.headers());
         headers.putAll(before.conditions());
-        LogSourceTransport.Response response = await(network.get(url, address, headers, base, PART_BYTES));
+        LogSourceTransport.Response response = await(network.get(url, addresses, headers, base, PART_BYTES));
         if (response == null || response.status() == NOT_MODIFIED) {
             return false;
         }

@@ -36,14 +36,14 @@ final class FakeLogSourceNetwork implements LogSourceTransport {
     }
 
     @Override
-    public List<InetAddress> resolve(String host) {
+    public List<InetAddress> resolve(URI url) {
         return addresses.stream().map(InetAddress::ofLiteral).toList();
     }
 
     @Override
     public CompletableFuture<Response> get(
-            URI url, InetAddress address, Map<String, String> headers, long from, int bytesMax) {
-        requests.add(new Get(address, headers, from));
+            URI url, List<InetAddress> checked, Map<String, String> headers, long from, int bytesMax) {
+        requests.add(new Get(checked.getFirst(), headers, from));
         int end = (int) Math.min(body.length(), from + bytesMax);
         byte[] part = body.substring((int) Math.min(from, end), end).getBytes(UTF_8);
         return CompletableFuture.completedFuture(

@@ -1,0 +1,77 @@
+package io.synap.extension.http;
+
+import io.synap.extension.text.TextTruncation;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** The status of a webhook's response and the start of its body. Thread-safe. */
+public final class WebhookResponse implements HttpAndMailTransport.Receiver {
+    private static final int BODY_BYTES_MAX = 4096;
+    private static final int SECRET_CHARS_MIN = 4;
+
+    /** The status decides, so a body that does not end delays the call only by this time. */
+    private static final long BODY_MILLIS_MAX = 1000;
+
+    final CompletableFuture<Integer> status = new CompletableFuture<>();
+    final CompletableFuture<Boolean> end = new CompletableFuture<>();
+    private final List<String> secrets;
+    private final Clock clock;
+
+    // Guarded by this.
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private Duration retryAfter = Duration.ZERO;
+
+    WebhookResponse(List<String> secrets, Clock clock) {
+        this.secrets = secrets;
+        this.clock = clock;
+    }
+
+    @Override
+    public synchronized void head(int code, Map<String, String> headers) {
+        retryAfter =
+                RetryAfterHeader.parse(headers.getOrDefault("retry-after", "").strip(), clock.instant());
+        var _ = end.completeOnTimeout(true, BODY_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        status.complete(code);
+    }
+
+    @Override
+    public synchronized void body(byte[] part) {
+        body.write(part, 0, Math.min(part.length, BODY_BYTES_MAX - body.size()));
+        if (body.size() == BODY_BYTES_MAX) {
+            end.complete(true);
+        }
+    }
+
+    public int status() {
+        return status.resultNow();
+    }
+
+    /** The body as one short line. Receivers quote requests, so it hides each word of a secret. */
+    public synchronized String reason() {
+        String text = body.toString(StandardCharsets.UTF_8);
+        List<String> words = secrets.stream()
+                .flatMap(secret -> Stream.of(secret.split("[^\\w-]+", -1)))
+                .filter(word -> word.length() >= SECRET_CHARS_MIN)
+                .sorted(Comparator.comparingInt(String::length).reversed())
+                .toList();
+        for (String word : words) {
+            text = text.replace(word, "***");
+        }
+        return TextTruncation.line(text.replaceAll("\\s+", " ").strip());
+    }
+
+    /** This response as a refusal. */
+    public synchronized DeliveryException failure(boolean permanent) {
+        String reason = reason();
+        String detail = status() / 100 == 3 ? "; redirects are not followed" : reason.isEmpty() ? "" : ": " + reason;
+        return new DeliveryException("the receiver has answered " + status() + detail, permanent, retryAfter);
+    }
+}
