@@ -102,6 +102,20 @@ test('a rule of each kind is added, and saving it again changes nothing else', a
   await shows(page.getByRole('table'), 'error_rate of requests > 0.05 in 5m, service: till, by endpoint');
 });
 
+test('a chat channel keeps its headers and hides their values', async ({ page }) => {
+  await createProject('chats');
+  await page.goto('/#/logs?name=chats&tab=alerts&view=channels');
+  await button(page, 'Add a channel').click();
+  await page.getByLabel('Id', { exact: true }).fill('chat');
+  await page.getByLabel('Type').selectOption('slack');
+  await page.getByLabel('URL').fill('http://127.0.0.1:1/token');
+  await page.getByLabel('Headers').fill('X-Key: a:b');
+  await button(page, 'Save').click();
+  await act(page, 'Edit chat', 'Save', { Attempts: '3' });
+  await button(page, 'Edit chat').click();
+  expect(await page.getByRole('dialog').getByLabel('Headers').inputValue()).toBe('x-key: ***');
+});
+
 test('a webhook shows its secret, fails its test, and gets the dead letter again', async ({ page }) => {
   let status = 503;
   const delivered: unknown[] = [];

@@ -11,19 +11,54 @@
     onsaved,
   }: { project: string; channel?: Channel; onsaved: (id: string, secret?: string) => void } = $props();
 
-  const TYPES = { room: 'Room', webhook: 'Webhook', email: 'E-mail' };
+  const TYPES = {
+    room: 'Room',
+    webhook: 'Webhook',
+    email: 'E-mail',
+    slack: 'Slack',
+    discord: 'Discord',
+    teams: 'Microsoft Teams',
+    pagerduty: 'PagerDuty',
+    alertmanager: 'Alertmanager',
+  };
+  const URL_HINTS: Record<string, string> = {
+    slack: 'The URL of an incoming webhook.',
+    discord: 'The webhook URL of a channel.',
+    teams: 'The URL of a workflow that a webhook request starts.',
+    pagerduty: 'Leave it empty for events.pagerduty.com.',
+    alertmanager: 'Such as http://alertmanager:9093.',
+  };
   let form = $state(filled());
 
   /** The server hides a part of the URL, so its field starts empty. */
   function filled() {
     const { id = '', type = 'room', room = '', to = [], attempts_max = 12 } = channel ?? {};
-    return { id, type, room, url: '', secret: '', to: to.join(', '), attempts_max };
+    const headers = Object.entries(channel?.headers ?? {})
+      .map((header) => header.join(': '))
+      .join('\n');
+    return { id, type, room, url: '', headers, routing_key: '', secret: '', to: to.join(', '), attempts_max };
+  }
+
+  function headersOf(text: string) {
+    const lines = text.split('\n').filter((line) => line.trim());
+    return Object.fromEntries(
+      lines.map((line) => {
+        const colon = line.indexOf(':');
+        if (colon < 1) throw new Error('Write each header as Name: value.');
+        return [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+      }),
+    );
   }
 
   async function save() {
-    const { id, type, room, url, secret, to, attempts_max } = form;
-    const webhook = { url: url || undefined, secret: secret || undefined };
-    const body = { attempts_max, ...(type === 'room' ? { room } : type === 'email' ? { to: namesOf(to) } : webhook) };
+    const { id, type, room, url, secret, routing_key, headers, to, attempts_max } = form;
+    const webhook = () => ({
+      url: url || undefined,
+      secret: (type === 'webhook' && secret) || undefined,
+      routing_key: (type === 'pagerduty' && routing_key) || undefined,
+      headers: headers || channel?.headers ? headersOf(headers) : undefined,
+    });
+    const body = { attempts_max, ...(type === 'room' ? { room } : type === 'email' ? { to: namesOf(to) } : webhook()) };
     const saved = await (channel
       ? call<{ secret?: string }>('PUT', alertsOf(project, 'channels', id), { body })
       : call<{ secret?: string }>('POST', alertsOf(project, 'channels'), { body: { id, type, ...body } }));
@@ -59,17 +94,37 @@
     <Field
       name="url"
       label="URL"
-      required={!channel}
+      required={!channel && form.type !== 'pagerduty'}
       placeholder={channel && 'unchanged'}
-      hint="Its host must be in logs.webhook_hosts."
+      hint="{URL_HINTS[form.type] ?? ''} Its host must be in logs.webhook_hosts."
       bind:value={form.url}
     />
+    {#if form.type === 'webhook'}
+      <Field
+        name="secret"
+        label="Secret"
+        type="password"
+        placeholder={channel ? 'unchanged' : 'made by the server'}
+        bind:value={form.secret}
+      />
+    {:else if form.type === 'pagerduty'}
+      <Field
+        name="routing_key"
+        label="Integration key"
+        type="password"
+        required={!channel}
+        placeholder={channel && 'unchanged'}
+        hint="Of an Events API v2 integration."
+        bind:value={form.routing_key}
+      />
+    {/if}
     <Field
-      name="secret"
-      label="Secret"
-      type="password"
-      placeholder={channel ? 'unchanged' : 'made by the server'}
-      bind:value={form.secret}
+      name="headers"
+      label="Headers"
+      type="lines"
+      rows={2}
+      hint="One on each line, as Name: value. A saved value is shown as ***."
+      bind:value={form.headers}
     />
   {/if}
   <Field

@@ -70,7 +70,7 @@
   {columns}
   key={({ id }) => id}
   selected={(row) => row === chosen}
-  empty="No channels yet. A channel sends notifications to a room, a webhook or by e-mail."
+  empty="No channels yet. A channel sends notifications to a room, a chat, a pager, a webhook or by e-mail."
 />
 {#if made}
   <Detail title="Secret of {made.id}" onclose={() => (made = undefined)}>

@@ -48,6 +48,8 @@ export interface Channel {
   /** Without its path. */
   url?: string;
   to?: string[];
+  /** Without their values. */
+  headers?: Record<string, string>;
   attempts_max: number;
   waiting: number;
   dead_letters: number;

@@ -57,7 +57,9 @@ final class AlertCliCommands {
 
     private static final List<CliParameter<?>> CHANNEL = List.of(
             CliParameter.text("--room ROOM", "room", "Room that gets the events."),
-            CliParameter.text("--url URL", "url", "Webhook URL."),
+            CliParameter.text("--url URL", "url", "URL of the receiver."),
+            CliParameter.pairs("--header NAME=VALUE", "headers", "Header of each request; can be repeated."),
+            CliParameter.text("--routing-key KEY", "routing_key", "PagerDuty integration key."),
             CliParameter.text("--secret SECRET", "secret", "Webhook signing secret; default: a generated one."),
             CliParameter.texts("--to ADDRESS", "to", "Recipient of the e-mail; can be repeated."),
             CliParameter.number("--attempts COUNT", "attempts_max", "Attempts until a notification is a dead letter."),
@@ -121,7 +123,18 @@ final class AlertCliCommands {
         channels.command("list", "List the channels of a project.", PROJECT, LogProjectCliCommands.SEARCH)
                 .lists("logs.list_channels", new TableColumns("id", "type", "waiting", "dead_letters", "last_error"));
         channels.command("create", "Create a channel. The secret of a webhook is shown only here.", PROJECT, ID)
-                .with(CliParameter.choice("--type TYPE", "type", "room, webhook or email.", "room", "webhook", "email")
+                .with(CliParameter.choice(
+                                "--type TYPE",
+                                "type",
+                                "room, email, webhook, slack, discord, teams, pagerduty or alertmanager.",
+                                "room",
+                                "email",
+                                "webhook",
+                                "slack",
+                                "discord",
+                                "teams",
+                                "pagerduty",
+                                "alertmanager")
                         .required())
                 .with(CHANNEL)
                 .calls(

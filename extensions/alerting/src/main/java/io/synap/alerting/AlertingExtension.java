@@ -9,6 +9,7 @@ import io.synap.alerting.notification.NotificationSettings;
 import io.synap.alerting.rule.AlertService;
 import io.synap.extension.Extension;
 import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
@@ -50,7 +51,7 @@ public final class AlertingExtension implements Extension {
                 context.get(HttpAndMailTransport.class),
                 context.get(ServerMetricSource.class));
         logs.projects().onRemoval(alerts::forget);
-        alerts.register(handlers);
+        alerts.register(handlers, context.get(ExtensionFeatureLevel.class));
         return alerts;
     }
 }

@@ -1,9 +1,9 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.client.ClientOptions;
 import io.synap.client.SynapClient;
 import io.synap.extension.ExtensionContext;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.metrics.ExtensionMetrics;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.export.share.SharePasswordHasher;
@@ -18,6 +18,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ExtensionMemoryBudget;
 import io.synap.server.core.security.AuditLog;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.server.lifecycle.extension.ExtensionCaller;
 import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import io.synap.server.lifecycle.extension.ExtensionHost;
@@ -76,6 +77,7 @@ public final class ExtensionWiring implements AutoCloseable {
                             network,
                             new HttpAndMailSender(network, config),
                             new AccountPasswords(),
+                            (ExtensionFeatureLevel) level -> node.featureLevel().use(level, node.leadership() != null),
                             (ExtensionStorageBudget)
                                     name -> node.budget().logs().freeBytes(node, name),
                             ExtensionCaller.over((by, subject, result, error) ->

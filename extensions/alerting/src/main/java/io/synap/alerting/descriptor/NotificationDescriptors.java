@@ -26,9 +26,15 @@ import java.time.Duration;
 
 /** The commands and fields of notification channels, silences and the alert history. Immutable. */
 public final class NotificationDescriptors {
-    public static final Field TYPE = string("type", "The kind of the channel: room, webhook or email.");
+    public static final Field TYPE = string(
+            "type", "The kind of the channel: room, email, webhook, slack, discord, teams, pagerduty or alertmanager.");
     public static final Field ROOM = string("room", "For room: its name. The caller must be allowed to write to it.");
-    public static final Field URL = string("url", "For webhook: its address. Responses hide the path and the query.");
+    public static final Field URL =
+            string("url", "The receiver's address, except for room and email. Responses hide the path and the query.");
+    public static final Field HEADERS =
+            map("headers", STRING, "With url: further request headers. Responses hide the values.");
+    public static final Field ROUTING_KEY =
+            string("routing_key", "For pagerduty: the integration key. No response shows it.");
     public static final Field TO = array("to", STRING, "For email: the recipients.");
     public static final Field ATTEMPTS_MAX = integer(
                     "attempts_max", "After so many failed attempts a notification is a dead letter.")
@@ -48,8 +54,9 @@ public final class NotificationDescriptors {
     private static final Field NOTIFICATION = string("notification", "The id of the notification that had this change.")
             .orNull();
     private static final Field MESSAGE_ID = string("message_id", "Its id in the queue of the channel.");
-    private static final Field REASON =
-            string("reason", "One of max_deliveries, rejected (by the settings) and max_length (the queue was full).");
+    private static final Field REASON = string(
+            "reason",
+            "One of max_deliveries, rejected (by the settings or the receiver) and max_length (the queue was full).");
     private static final Field DIED_MS = integer("died_ms", "When it became a dead letter.");
     public static final Field SECRET =
             string("secret", "For webhook: whsec_ and a key in Base64. The server shows one that it has made, once.");
@@ -64,7 +71,7 @@ public final class NotificationDescriptors {
             PROJECT,
             ID,
             TYPE,
-            optional(ROOM, URL, TO),
+            optional(ROOM, URL, TO, HEADERS),
             ATTEMPTS_MAX,
             BACKOFF_MS,
             LogCommandFields.CREATED_MS,
@@ -86,7 +93,8 @@ public final class NotificationDescriptors {
             integer("attempts", "The number of attempts."),
             DIED_MS,
             optional(field("notification", AlertRuleDescriptors.NOTIFICATION_TYPE, "What was to be sent.")));
-    private static final FieldSchema CHANNEL_SETTINGS = optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS);
+    private static final FieldSchema CHANNEL_SETTINGS =
+            optional(ROOM, URL, SECRET, TO, ATTEMPTS_MAX, BACKOFF_MS, HEADERS, ROUTING_KEY);
 
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newProjectGroup();
 

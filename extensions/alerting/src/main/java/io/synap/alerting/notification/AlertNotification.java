@@ -13,6 +13,7 @@ import java.util.Map;
  */
 public record AlertNotification(String id, String type, String timestamp, Data data) {
     static final int ALERTS_MAX = 20;
+    static final String TEST = "alert.test";
 
     /**
      * @param firing how many alerts have fired, also among those that are not listed

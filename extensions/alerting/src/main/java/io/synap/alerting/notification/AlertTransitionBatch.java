@@ -2,6 +2,7 @@ package io.synap.alerting.notification;
 
 import io.synap.extension.metrics.FiringAlert;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,6 +19,32 @@ public record AlertTransitionBatch(
             long timeMs, AlertNotificationPolicy origin, List<AlertTransition> changes, long groupsOmitted) {
         return new AlertTransitionBatch(
                 "msg_" + UUID.randomUUID().toString().replace("-", ""), timeMs, origin, changes, groupsOmitted);
+    }
+
+    /** Repeats the alerts that fire. */
+    public static AlertTransitionBatch ofFiring(
+            long timeMs, AlertNotificationPolicy origin, List<AlertStateTracker.Alert> alerts) {
+        return of(
+                timeMs,
+                origin,
+                alerts.stream()
+                        .filter(alert -> alert.status().equals(AlertStateTracker.FIRING))
+                        .map(alert -> alert.change(AlertStateTracker.FIRING))
+                        .toList(),
+                0);
+    }
+
+    /** As many notifications as it takes to omit no alert. */
+    List<AlertNotification> pages() {
+        List<AlertNotification> pages = new ArrayList<>();
+        for (int from = 0; from < changes.size(); from += AlertNotification.ALERTS_MAX) {
+            List<AlertTransition> page =
+                    changes.subList(from, Math.min(changes.size(), from + AlertNotification.ALERTS_MAX));
+            new AlertTransitionBatch(from == 0 ? id : id + "-" + from, timeMs, origin, page, groupsOmitted)
+                    .notification()
+                    .ifPresent(pages::add);
+        }
+        return pages;
     }
 
     /** Empty if all changes are suppressed. */

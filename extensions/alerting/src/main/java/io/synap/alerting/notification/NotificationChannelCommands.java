@@ -2,17 +2,21 @@ package io.synap.alerting.notification;
 
 import static io.synap.alerting.descriptor.NotificationDescriptors.ATTEMPTS_MAX;
 import static io.synap.alerting.descriptor.NotificationDescriptors.BACKOFF_MS;
+import static io.synap.alerting.descriptor.NotificationDescriptors.HEADERS;
 import static io.synap.alerting.descriptor.NotificationDescriptors.ROOM;
+import static io.synap.alerting.descriptor.NotificationDescriptors.ROUTING_KEY;
 import static io.synap.alerting.descriptor.NotificationDescriptors.SECRET;
 import static io.synap.alerting.descriptor.NotificationDescriptors.TO;
 import static io.synap.alerting.descriptor.NotificationDescriptors.TYPE;
 import static io.synap.alerting.descriptor.NotificationDescriptors.URL;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.alerting.descriptor.NotificationDescriptors;
 import io.synap.client.queue.QueueStats;
 import io.synap.client.room.RoomSettings;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
@@ -27,9 +31,12 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.regex.Pattern;
 
 /** Creates, lists, changes and deletes the channels of a project. Thread-safe. */
 final class NotificationChannelCommands {
@@ -38,16 +45,31 @@ final class NotificationChannelCommands {
     private static final int RECIPIENTS_MAX = 20;
     private static final int ROOM_EVENTS = 10_000;
 
-    /** The type of channel that takes each argument. */
-    private static final Map<String, String> TYPES = Map.of(
+    private static final int HEADERS_MAX = 16;
+    private static final int HEADER_CHARS_MAX = 8192;
+    private static final Pattern HEADER = Pattern.compile("[\\w-]{1,64}\n[ -~]*");
+    private static final Pattern OWN_HEADER =
+            Pattern.compile("host|connection|content-length|transfer-encoding|te|upgrade|expect|(proxy|webhook)-.*");
+    private static final String HIDDEN = "***";
+    private static final String PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
+
+    /** The feature level of headers, and of the types with a template. */
+    private static final int TEMPLATES_LEVEL = 6;
+
+    /** The types of channel that take each argument. */
+    private static final Map<String, List<String>> TYPES = Map.of(
             "room",
-            NotificationChannel.ROOM,
+            List.of(NotificationChannel.ROOM),
             "url",
-            NotificationChannel.WEBHOOK,
+            NotificationChannel.HTTP_TYPES,
+            "headers",
+            NotificationChannel.HTTP_TYPES,
             "secret",
-            NotificationChannel.WEBHOOK,
+            List.of(NotificationChannel.WEBHOOK),
+            "routing_key",
+            List.of(NotificationChannel.PAGERDUTY),
             "to",
-            NotificationChannel.EMAIL);
+            List.of(NotificationChannel.EMAIL));
 
     private static final ListQuerySchema<NotificationChannel> FIELDS = ListQuerySchema.of("id", NotificationChannel::id)
             .text("type", NotificationChannel::type)
@@ -58,9 +80,14 @@ final class NotificationChannelCommands {
     private final ProjectMetadataStore metadata;
     private final NotificationDispatcher channels;
     private final BiFunction<String, String, List<String>> users;
+    private final ExtensionFeatureLevel features;
 
     NotificationChannelCommands(
-            LogProjectStore store, NotificationDispatcher channels, BiFunction<String, String, List<String>> users) {
+            LogProjectStore store,
+            NotificationDispatcher channels,
+            BiFunction<String, String, List<String>> users,
+            ExtensionFeatureLevel features) {
+        this.features = features;
         this.store = store;
         this.metadata = store.metadata();
         this.channels = channels;
@@ -87,22 +114,26 @@ final class NotificationChannelCommands {
         AlertArgumentParser.checkFree(
                 metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
         String type = request.text(TYPE);
-        if (!TYPES.containsValue(type)) {
-            throw ExtensionRequest.invalid("type must be room, webhook or email");
+        if (TYPES.values().stream().noneMatch(types -> types.contains(type))) {
+            throw ExtensionRequest.invalid(
+                    "type must be room, email, webhook, slack, discord, teams, pagerduty or alertmanager");
         }
         String secret =
                 type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
+        String url = type.equals(NotificationChannel.PAGERDUTY) ? PAGERDUTY_URL : "";
         long now = store.nowMillis();
         ObjectNode json = json(save(
-                new NotificationChannel(request.project(), id, type, "", "", secret, List.of(), 12, 5_000, now),
+                new NotificationChannel(
+                        request.project(), id, type, "", url, secret, List.of(), 12, 5_000, now, Map.of()),
                 request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
     private NotificationChannel save(NotificationChannel before, ExtensionRequest request) {
-        TYPES.forEach((argument, type) -> {
-            if (request.arguments().hasNonNull(argument) && !type.equals(before.type())) {
-                throw ExtensionRequest.invalid(argument + " is only for a channel of the type " + type);
+        TYPES.forEach((argument, types) -> {
+            if (request.arguments().hasNonNull(argument) && !types.contains(before.type())) {
+                throw ExtensionRequest.invalid(
+                        argument + " is only for a channel of the type " + String.join(", ", types));
             }
         });
         NotificationChannel channel = new NotificationChannel(
@@ -111,23 +142,73 @@ final class NotificationChannelCommands {
                 before.type(),
                 request.line(ROOM, before.room()),
                 request.has(URL) ? WebhookClient.url(request.text(URL)) : before.url(),
-                request.text(SECRET, before.secret()),
+                request.text(SECRET, request.text(ROUTING_KEY, before.secret())),
                 request.texts(TO, before.to(), RECIPIENTS_MAX),
                 (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
                 request.integer(BACKOFF_MS, before.backoffMs()),
-                before.createdMs());
+                before.createdMs(),
+                request.has(HEADERS) ? headers(request.json(HEADERS), before.headers()) : before.headers());
         if (channel.room().isEmpty() && channel.url().isEmpty() && channel.to().isEmpty()) {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");
         }
         if (request.has(SECRET)) {
             var _ = WebhookSignature.key(channel.secret());
         }
+        checkCredentials(before, channel, request);
         channels.check(channel);
+        if (!channel.headers().isEmpty()
+                || !(channel.url().isEmpty() || channel.type().equals(NotificationChannel.WEBHOOK))) {
+            features.use(TEMPLATES_LEVEL);
+        }
         if (request.has(ROOM)) {
             openRoom(request.caller(), channel.room());
         }
         channels.save(channel);
         return channel;
+    }
+
+    /** A value that is sent back as responses show it stays unchanged. */
+    private static Map<String, String> headers(JsonNode given, Map<String, String> before) {
+        if (!given.isObject() || given.size() > HEADERS_MAX || given.toString().length() > HEADER_CHARS_MAX) {
+            throw ExtensionRequest.invalid("headers must be an object with at most " + HEADERS_MAX + " members and "
+                    + HEADER_CHARS_MAX + " characters");
+        }
+        Map<String, String> headers = new TreeMap<>();
+        given.forEachEntry((written, value) -> {
+            String name = written.toLowerCase(Locale.ROOT);
+            if (!value.isTextual()
+                    || !HEADER.matcher(name + "\n" + value.asText()).matches()) {
+                throw ExtensionRequest.invalid(
+                        "headers must have names of letters, digits, - and _, and strings in printable ASCII");
+            }
+            if (OWN_HEADER.matcher(name).matches()) {
+                throw ExtensionRequest.invalid("headers must not have " + name + ", which the server sets");
+            }
+            headers.put(
+                    name,
+                    value.asText().equals(HIDDEN)
+                            ? before.getOrDefault(name, HIDDEN)
+                            : value.asText().strip());
+        });
+        return headers;
+    }
+
+    /** A stored credential does not follow the channel to another receiver, which would show it. */
+    private static void checkCredentials(
+            NotificationChannel before, NotificationChannel channel, ExtensionRequest request) {
+        boolean isPagerDuty = channel.type().equals(NotificationChannel.PAGERDUTY);
+        if (isPagerDuty && !channel.secret().matches("\\w{32}")) {
+            throw ExtensionRequest.invalid("routing_key must be an integration key with 32 characters");
+        }
+        boolean keepsHeader = request.has(HEADERS)
+                ? request.json(HEADERS)
+                        .valueStream()
+                        .anyMatch(value -> value.asText().equals(HIDDEN))
+                : !before.headers().isEmpty();
+        if (!before.url().equals(channel.url()) && (keepsHeader || (isPagerDuty && !request.has(ROUTING_KEY)))) {
+            throw ExtensionRequest.invalid(
+                    (keepsHeader ? HEADERS : ROUTING_KEY) + " must be given again with another url");
+        }
     }
 
     private void openRoom(ExtensionRequest.Caller caller, String room) {
@@ -161,10 +242,13 @@ final class NotificationChannelCommands {
                 .put("id", channel.id())
                 .put("type", channel.type());
         switch (channel.type()) {
-            case NotificationChannel.WEBHOOK -> json.put("url", WebhookClient.shown(channel.url()));
+            case NotificationChannel.ROOM -> json.put("room", channel.room());
             case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.tree(channel.to()));
-            default -> json.put("room", channel.room());
+            default -> json.put("url", WebhookClient.shown(channel.url()));
         }
+        channel.headers()
+                .keySet()
+                .forEach(name -> json.withObjectProperty("headers").put(name, HIDDEN));
         channels.restoreQueue(channel.project(), channel.id());
         QueueStats queue = store.client().queues().blocking().stats(channel.queue());
         json.put("attempts_max", channel.attemptsMax())

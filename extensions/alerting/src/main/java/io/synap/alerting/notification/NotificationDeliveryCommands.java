@@ -95,8 +95,8 @@ final class NotificationDeliveryCommands {
                 .orElseThrow();
         long messageId = queues.publish(
                         channel.queue(),
-                        SnakeCaseJson.write(
-                                new AlertNotification(example.id(), "alert.test", example.timestamp(), example.data())),
+                        SnakeCaseJson.write(new AlertNotification(
+                                example.id(), AlertNotification.TEST, example.timestamp(), example.data())),
                         PublishOptions.none().maxDeliveries(1))
                 .messageId();
         NotificationWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());

@@ -8,6 +8,7 @@ import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueSettings;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.transport.Durability;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.storage.StorageCalls;
@@ -29,23 +30,25 @@ public final class NotificationDispatcher {
     /** Of one queue, and also of its dead letters. */
     private static final int MESSAGES_MAX = 1000;
 
-    private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
-
     private final AlertCounters counters;
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
     private final NotificationSender sender;
+    private final BiFunction<String, String, List<AlertTransitionBatch>> firing;
     private final BlockingQueues<byte[]> queues;
 
     // Guarded by this.
     private final Map<String, NotificationWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
+    /** @param firing gives the alerts that fire at present, for a project and one of its channels */
     public NotificationDispatcher(
             LogProjectStore store,
             AlertCounters counters,
             NotificationSettings settings,
-            HttpAndMailTransport outboundTransport) {
+            HttpAndMailTransport outboundTransport,
+            BiFunction<String, String, List<AlertTransitionBatch>> firing) {
+        this.firing = firing;
         this.counters = counters;
         this.store = store;
         this.metadata = store.metadata();
@@ -60,8 +63,11 @@ public final class NotificationDispatcher {
      *
      * @param users gives the ids of the rules of a project that notify a channel
      */
-    public void register(ExtensionHandler.Registry handlers, BiFunction<String, String, List<String>> users) {
-        new NotificationChannelCommands(store, this, users).register(handlers);
+    public void register(
+            ExtensionHandler.Registry handlers,
+            BiFunction<String, String, List<String>> users,
+            ExtensionFeatureLevel features) {
+        new NotificationChannelCommands(store, this, users, features).register(handlers);
         new NotificationDeliveryCommands(store, this).register(handlers);
         new AlertSilenceCommands(store).register(handlers);
         handlers.add(
@@ -77,7 +83,7 @@ public final class NotificationDispatcher {
         wakeLanes();
     }
 
-    /** Should be called regularly: a queue can have been unavailable, or its project can have been restored. */
+    /** Should be called regularly: Alertmanager expires alerts, a queue can have been unavailable, or its project restored. */
     public void wakeAll() {
         wakeLanes();
         metadata.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
@@ -86,7 +92,7 @@ public final class NotificationDispatcher {
     private void wakeLanes() {
         metadata.list(NotificationChannel.KIND)
                 .forEach(channel ->
-                        deliveryWorker(channel.project(), channel.id()).wake());
+                        deliveryWorker(channel.project(), channel.id()).tick());
     }
 
     public synchronized void stop() {
@@ -115,19 +121,28 @@ public final class NotificationDispatcher {
     public void publish(AlertTransitionBatch report) {
         AlertNotificationPolicy origin = report.origin();
         report.notification().ifPresent(notification -> {
-            // A key keeps a resolved alert behind its firing, also during retries.
-            PublishOptions options = PublishOptions.none().dedupId(report.id()).orderingKey(origin.id());
-            byte[] body = SnakeCaseJson.write(notification);
             for (String id : origin.channels()) {
                 restoreQueue(origin.project(), id);
-                if (StorageCalls.unless(
-                        ErrorCode.QUEUE_NOT_FOUND,
-                        () -> queues.publish(NotificationChannel.queue(origin.project(), id), body, options))) {
-                    deliveryWorker(origin.project(), id).wake();
-                }
+                metadata.find(NotificationChannel.KIND, origin.project(), id)
+                        .ifPresent(channel ->
+                                enqueue(channel, channel.tracksAlerts() ? report.pages() : List.of(notification)));
             }
         });
         AlertHistory.append(store.rooms(origin.project()), report);
+    }
+
+    private void enqueue(NotificationChannel channel, List<AlertNotification> notifications) {
+        for (AlertNotification each : notifications) {
+            // A key keeps a resolved alert behind its firing, also during retries.
+            PublishOptions options = PublishOptions.none()
+                    .dedupId(each.id())
+                    .orderingKey(each.data().rule());
+            if (StorageCalls.unless(
+                    ErrorCode.QUEUE_NOT_FOUND,
+                    () -> queues.publish(channel.queue(), SnakeCaseJson.write(each), options))) {
+                deliveryWorker(channel.project(), channel.id()).wake();
+            }
+        }
     }
 
     /** Removes the queues and the history of a project. */
@@ -154,10 +169,10 @@ public final class NotificationDispatcher {
                         .overflow(Overflow.DROP_OLDEST)
                         .deadLettersMax(MESSAGES_MAX)
                         .deadLetterRetention(Duration.ofDays(14))
-                        .lease(NotificationSender.WAIT_MAX.multipliedBy(2).plusSeconds(5))
+                        .lease(NotificationWorker.LEASE)
                         .dedupWindow(Duration.ofHours(1))
                         .maxDeliveries(channel.attemptsMax())
-                        .backoff(backoff, BACKOFF_MAX));
+                        .backoff(backoff, NotificationWorker.BACKOFF_MAX));
         metadata.put(NotificationChannel.KIND, channel.project(), channel.id(), channel);
     }
 
@@ -184,12 +199,13 @@ public final class NotificationDispatcher {
     /** A closed one if this server does not deliver. */
     synchronized NotificationWorker deliveryWorker(String project, String id) {
         if (!started) {
-            NotificationWorker idle = new NotificationWorker(store, counters, sender, project, id);
+            NotificationWorker idle =
+                    new NotificationWorker(store, counters, sender, project, id, () -> firing.apply(project, id));
             idle.close();
             return idle;
         }
         return deliveryWorkers.computeIfAbsent(
                 NotificationChannel.queue(project, id),
-                queue -> new NotificationWorker(store, counters, sender, project, id));
+                queue -> new NotificationWorker(store, counters, sender, project, id, () -> firing.apply(project, id)));
     }
 }

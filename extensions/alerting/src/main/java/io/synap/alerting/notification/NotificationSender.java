@@ -1,10 +1,14 @@
 package io.synap.alerting.notification;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.client.room.NewEvent;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.http.AllowedHosts;
+import io.synap.extension.http.DeliveryException;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.http.WebhookClient;
+import io.synap.extension.http.WebhookResponse;
+import io.synap.extension.http.WebhookSignature;
 import io.synap.extension.storage.ReservedNames;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.protocol.error.ErrorCode;
@@ -13,8 +17,12 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Makes one attempt to deliver a notification, if the settings allow its destination. Thread-safe. */
 final class NotificationSender {
@@ -30,6 +38,7 @@ final class NotificationSender {
     private final BiConsumer<String, NewEvent<byte[]>> rooms;
     private final NotificationSettings settings;
     private final WebhookClient webhooks;
+    private final Clock clock;
     private final HttpAndMailTransport outboundTransport;
 
     /** @param rooms publishes an event to a room */
@@ -39,6 +48,7 @@ final class NotificationSender {
             HttpAndMailTransport outboundTransport,
             Clock clock) {
         this.rooms = rooms;
+        this.clock = clock;
         this.settings = settings;
         this.webhooks = new WebhookClient(
                 new AllowedHosts("logs.webhook_hosts", settings.hosts(), ErrorCode.CHANNEL_REFUSED),
@@ -55,9 +65,8 @@ final class NotificationSender {
                     throw refused("the rooms of log analysis take no notifications");
                 }
             }
-            case NotificationChannel.WEBHOOK -> webhooks.check(URI.create(channel.url()));
             case NotificationChannel.EMAIL -> channel.to().forEach(this::checkRecipient);
-            default -> throw ExtensionRequest.invalid("type must be room, webhook or email");
+            default -> webhooks.check(URI.create(channel.url()));
         }
     }
 
@@ -77,27 +86,129 @@ final class NotificationSender {
 
     /**
      * @param body a {@link AlertNotification} as JSON
+     * @param extendLease runs between two calls to the receiver
      * @throws SynapException if a further attempt would be refused too
      */
-    void send(NotificationChannel channel, byte[] body) throws IOException, InterruptedException {
+    void send(NotificationChannel channel, byte[] body, DeliveryProgress progress, Runnable extendLease)
+            throws IOException, InterruptedException {
         check(channel);
         AlertNotification notification = SnakeCaseJson.read(body, AlertNotification.class);
         if (!ID.matcher(String.valueOf(notification.id())).matches()) {
             throw refused("the id of a notification has 1 to 64 letters, digits and _-");
         }
         switch (channel.type()) {
-            case NotificationChannel.WEBHOOK ->
-                webhooks.post(URI.create(channel.url()), channel.secret(), notification.id(), body, WAIT_MAX);
-            case NotificationChannel.EMAIL ->
-                WebhookClient.await(
-                        outboundTransport.mail(
-                                notification.id(), channel.to(), notification.subject(), notification.text()),
-                        WAIT_MAX);
-            default ->
+            case NotificationChannel.ROOM ->
                 rooms.accept(
                         channel.room(),
                         NewEvent.of(body).type(notification.type()).correlationId(notification.id()));
+            case NotificationChannel.EMAIL -> mail(channel, notification, progress, extendLease);
+            case NotificationChannel.WEBHOOK ->
+                post(
+                        channel,
+                        WebhookSignature.headers(
+                                channel.secret(),
+                                notification.id(),
+                                clock.instant().getEpochSecond(),
+                                body),
+                        body);
+            case NotificationChannel.SLACK -> post(channel, ChatTemplates.slack(notification));
+            case NotificationChannel.DISCORD -> post(channel, ChatTemplates.discord(notification));
+            case NotificationChannel.TEAMS -> post(channel, ChatTemplates.teams(notification));
+            case NotificationChannel.ALERTMANAGER ->
+                post(channel, IncidentTemplates.alertmanager(notification, clock.instant()));
+            case NotificationChannel.PAGERDUTY -> {
+                for (JsonNode event : IncidentTemplates.pagerDuty(notification, channel.secret())) {
+                    String digest = SnakeCaseJson.digest(event);
+                    if (!progress.done.contains(digest)) {
+                        post(channel, event);
+                        progress.done.add(digest);
+                        extendLease.run();
+                    }
+                }
+            }
+            default -> throw refused("this version has no channels of the type " + channel.type());
         }
+    }
+
+    private void post(NotificationChannel channel, Object payload) throws IOException, InterruptedException {
+        post(channel, Map.of("content-type", "application/json", "user-agent", "Synap"), SnakeCaseJson.write(payload));
+    }
+
+    private void post(NotificationChannel channel, Map<String, String> ofType, byte[] body)
+            throws IOException, InterruptedException {
+        Map<String, String> headers = new HashMap<>(ofType);
+        headers.putAll(channel.headers());
+        List<String> secrets = Stream.concat(Stream.of(channel.secret()), channel.headers().values().stream())
+                .toList();
+        WebhookResponse response = webhooks.send(endpoint(channel), headers, body, secrets, WAIT_MAX);
+        int status = response.status();
+        // The connectors of Teams report failures with the status 200.
+        if (status / 100 != 2
+                || (channel.type().equals(NotificationChannel.TEAMS)
+                        && response.reason().contains("returned HTTP error"))) {
+            // Retries of an invalid payload would only delay the later notifications of its rule.
+            throw response.failure(!channel.type().equals(NotificationChannel.WEBHOOK)
+                    && (status == 400 || status == 413 || status == 422));
+        }
+    }
+
+    private static URI endpoint(NotificationChannel channel) {
+        String url = channel.url().replaceFirst("#.*", "");
+        return URI.create(
+                switch (channel.type()) {
+                    case NotificationChannel.ALERTMANAGER ->
+                        url.replaceFirst("(/api/v2/alerts)?/*(?=\\?|$)", "/api/v2/alerts");
+                    // Without it, Discord reports success before it has stored the message.
+                    case NotificationChannel.DISCORD ->
+                        url.contains("wait=") ? url : url + (url.contains("?") ? "&" : "?") + "wait=true";
+                    default -> url;
+                });
+    }
+
+    /** A recipient who is refused among others is tried alone, because only then the mail client reports the reason. */
+    private void mail(
+            NotificationChannel channel,
+            AlertNotification notification,
+            DeliveryProgress progress,
+            Runnable extendLease)
+            throws IOException, InterruptedException {
+        if (progress.done.isEmpty() && channel.to().size() > 1) {
+            progress.done.addAll(mail(channel.to(), notification));
+        }
+        DeliveryException deferred = null;
+        for (String recipient : channel.to()) {
+            if (progress.done.contains(recipient)) {
+                continue;
+            }
+            extendLease.run();
+            try {
+                progress.done.addAll(mail(List.of(recipient), notification));
+            } catch (DeliveryException refused) {
+                if (refused.isPermanent()) {
+                    progress.done.add(recipient);
+                    progress.refusals.add(String.valueOf(refused.getMessage()));
+                } else {
+                    deferred = refused;
+                }
+            }
+        }
+        if (deferred != null) {
+            throw deferred;
+        }
+        if (!progress.refusals.isEmpty()) {
+            int all = progress.done.size();
+            throw new DeliveryException(
+                    "sent to " + (all - progress.refusals.size()) + " of " + all + " recipients; "
+                            + String.join("; ", progress.refusals),
+                    true,
+                    Duration.ZERO);
+        }
+    }
+
+    private List<String> mail(List<String> to, AlertNotification notification)
+            throws IOException, InterruptedException {
+        return WebhookClient.await(
+                outboundTransport.mail(notification.id(), to, notification.subject(), notification.text()), WAIT_MAX);
     }
 
     private static SynapException refused(String message) {

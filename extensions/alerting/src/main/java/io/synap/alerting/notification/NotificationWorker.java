@@ -5,13 +5,21 @@ import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
 import io.synap.client.queue.QueueStats;
+import io.synap.extension.http.DeliveryException;
+import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +29,14 @@ import org.slf4j.LoggerFactory;
  * a slow receiver holds up no other. Thread-safe.
  */
 final class NotificationWorker {
+    /** It covers one call to the receiver. */
+    static final Duration LEASE = NotificationSender.WAIT_MAX.multipliedBy(2).plusSeconds(5);
+
+    static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
+
+    private static final int UNFINISHED_MAX = 100;
+    private static final int ERROR_BYTES_MAX = 1000;
+    private static final long NO_MESSAGE = -1;
     private static final Logger LOG = LoggerFactory.getLogger(NotificationWorker.class);
     private static final Duration RECEIVE_WAIT = Duration.ofSeconds(5);
 
@@ -37,6 +53,11 @@ final class NotificationWorker {
     private final String id;
     private final BlockingQueues<byte[]> queues;
     private final AlertCounters counters;
+    private final Supplier<List<AlertTransitionBatch>> firing;
+    private final AtomicBoolean isResendDue = new AtomicBoolean();
+
+    /** By the id of the message. Confined to the thread. */
+    private final SequencedMap<Long, DeliveryProgress> unfinished = new LinkedHashMap<>();
 
     // Guarded by this.
     private @Nullable Thread thread;
@@ -47,13 +68,25 @@ final class NotificationWorker {
     private long deadLetters;
 
     NotificationWorker(
-            LogProjectStore store, AlertCounters counters, NotificationSender sender, String project, String id) {
+            LogProjectStore store,
+            AlertCounters counters,
+            NotificationSender sender,
+            String project,
+            String id,
+            Supplier<List<AlertTransitionBatch>> firing) {
+        this.firing = firing;
         this.counters = counters;
         this.store = store;
         this.sender = sender;
         this.project = project;
         this.id = id;
         this.queues = store.client().queues(Codec.bytes()).blocking();
+    }
+
+    /** Called regularly. */
+    void tick() {
+        isResendDue.set(true);
+        wake();
     }
 
     /** Called after the queue has changed. */
@@ -108,12 +141,41 @@ final class NotificationWorker {
 
     private void drain() throws InterruptedException {
         String queue = NotificationChannel.queue(project, id);
+        resendIfDue();
         while (!isClosed() && channel().isPresent() && measure(queues.stats(queue))) {
             Optional<Delivery<byte[]>> next = queues.receive(queue, RECEIVE_WAIT);
             if (next.isPresent()) {
                 deliver(next.get());
             }
+            resendIfDue();
         }
+    }
+
+    /**
+     * Alertmanager stores no alerts, and ends those that are not repeated. This reads the present state and bypasses the queue, so
+     * that an outage leaves no backlog. It runs between deliveries, so it cannot overtake the end of an alert.
+     */
+    private void resendIfDue() throws InterruptedException {
+        Optional<NotificationChannel> channel =
+                channel().filter(each -> each.type().equals(NotificationChannel.ALERTMANAGER));
+        if (channel.isEmpty() || !isResendDue.getAndSet(false)) {
+            return;
+        }
+        try {
+            for (AlertTransitionBatch rule : firing.get()) {
+                for (AlertNotification page : rule.pages()) {
+                    sender.send(channel.get(), SnakeCaseJson.write(page), new DeliveryProgress(), () -> {});
+                    ended(new Attempt(NO_MESSAGE, store.nowMillis(), null));
+                }
+            }
+        } catch (IOException | SynapException failed) {
+            counters.failedDeliveries.increment();
+            ended(new Attempt(NO_MESSAGE, store.nowMillis(), error(failed)));
+        }
+    }
+
+    private static String error(Exception failed) {
+        return TextTruncation.line(String.valueOf(failed.getMessage()), ERROR_BYTES_MAX);
     }
 
     /** Empty while its project is deleted. */
@@ -131,13 +193,20 @@ final class NotificationWorker {
         }
         String error = null;
         boolean isFinal = false;
+        Duration pause = Duration.ZERO;
+        DeliveryProgress progress =
+                Objects.requireNonNullElseGet(unfinished.remove(delivery.messageId()), DeliveryProgress::new);
         try {
-            sender.send(channel.get(), delivery.payload());
+            sender.send(channel.get(), delivery.payload(), progress, () -> queues.extend(delivery, LEASE));
+        } catch (DeliveryException refused) {
+            error = error(refused);
+            isFinal = refused.isPermanent();
+            pause = refused.retryAfter();
         } catch (InterruptedException stopped) {
             queues.nack(delivery, Nack.released());
             throw stopped;
         } catch (IOException | RuntimeException failed) {
-            error = TextTruncation.line(String.valueOf(failed.getMessage()));
+            error = error(failed);
             isFinal = failed instanceof SynapException;
         }
         if (error == null) {
@@ -145,10 +214,23 @@ final class NotificationWorker {
         } else if (isFinal) {
             queues.reject(delivery, error);
         } else {
+            unfinished.put(delivery.messageId(), progress);
+            if (unfinished.size() > UNFINISHED_MAX) {
+                unfinished.pollFirstEntry();
+            }
             queues.nack(delivery, Nack.withBackoff().because(error));
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
         ended(new Attempt(delivery.messageId(), store.nowMillis(), error));
+        pause(channel, pause);
+    }
+
+    /** A rate limit applies to the notifications of all rules. A change of the channel ends the pause. */
+    private void pause(Optional<NotificationChannel> limited, Duration asked) throws InterruptedException {
+        long seconds = Math.min(asked.toSeconds(), BACKOFF_MAX.toSeconds());
+        for (long passed = 0; passed < seconds && channel().equals(limited); passed++) {
+            TimeUnit.SECONDS.sleep(1);
+        }
     }
 
     private synchronized void ended(Attempt attempt) {

@@ -1,8 +1,10 @@
 package io.synap.alerting.rule;
 
 import io.synap.alerting.notification.AlertCounters;
+import io.synap.alerting.notification.AlertTransitionBatch;
 import io.synap.alerting.notification.NotificationDispatcher;
 import io.synap.alerting.notification.NotificationSettings;
+import io.synap.extension.ExtensionFeatureLevel;
 import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
@@ -63,18 +65,31 @@ public final class AlertService implements ExtensionService {
         this.serverMetrics = serverMetrics;
         this.index = index;
         this.store = store;
-        this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport);
+        this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firing);
     }
 
-    public void register(ExtensionHandler.Registry handlers) {
+    public void register(ExtensionHandler.Registry handlers, ExtensionFeatureLevel features) {
         new AlertRuleCommands(store, this, channels).register(handlers);
-        channels.register(handlers, this::rulesOfChannel);
+        channels.register(handlers, this::rulesOfChannel, features);
     }
 
     private List<String> rulesOfChannel(String project, String channel) {
         return store.metadata().list(AlertRule.KIND, project).stream()
                 .filter(rule -> rule.origin().channels().contains(channel))
                 .map(AlertRule::id)
+                .toList();
+    }
+
+    /** The alerts that fire at present, of each rule that notifies a channel. */
+    private List<AlertTransitionBatch> firing(String project, String channel) {
+        Map<String, AlertRuleState.Status> statuses = statuses(project);
+        return store.metadata().list(AlertRule.KIND, project).stream()
+                .filter(rule -> rule.origin().channels().contains(channel))
+                .map(rule -> AlertTransitionBatch.ofFiring(
+                        store.nowMillis(),
+                        rule.origin(),
+                        statuses.getOrDefault(rule.id(), AlertRuleState.Status.NONE)
+                                .alerts()))
                 .toList();
     }
 

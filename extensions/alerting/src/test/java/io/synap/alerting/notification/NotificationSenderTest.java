@@ -1,12 +1,12 @@
 package io.synap.alerting.notification;
 
-import io.synap.extension.http.WebhookClient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.client.room.NewEvent;
 import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.extension.http.WebhookClient;
 import io.synap.extension.http.WebhookSignature;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,14 +31,17 @@ class NotificationSenderTest {
                     addresses.stream().map(InetAddress::ofLiteral).toList());
         }
 
-        
-
         @Override
         public CompletableFuture<?> send(
-                String method, URI url, List<InetAddress> checked, Map<String, String> headers, byte[] body, Receiver to) {
-checked.forEach(address -> connected.add(address.getHostAddress()));
-to.head(200, Map.of());
-return CompletableFuture.completedFuture(true);
+                String method,
+                URI url,
+                List<InetAddress> checked,
+                Map<String, String> headers,
+                byte[] body,
+                Receiver to) {
+            checked.forEach(address -> connected.add(address.getHostAddress()));
+            to.head(200, Map.of());
+            return CompletableFuture.completedFuture(true);
         }
 
         @Override
@@ -51,13 +54,23 @@ return CompletableFuture.completedFuture(true);
 
     private void send(String url, String... allowed) throws IOException, InterruptedException {
         NotificationChannel channel = new NotificationChannel(
-                "p", "c", NotificationChannel.WEBHOOK, "", url, WebhookSignature.newSecret(), List.of(), 1, 100, 0);
+                "p",
+                "c",
+                NotificationChannel.WEBHOOK,
+                "",
+                url,
+                WebhookSignature.newSecret(),
+                List.of(),
+                1,
+                100,
+                0,
+                Map.of());
         BiConsumer<String, NewEvent<byte[]>> none = (room, event) -> {
             throw new AssertionError();
         };
         new NotificationSender(
                         none, new NotificationSettings(List.of(allowed), List.of(), false), outside, Clock.systemUTC())
-                .send(channel, "{\"id\":\"msg_1\"}".getBytes(UTF_8));
+                .send(channel, "{\"id\":\"msg_1\"}".getBytes(UTF_8), new DeliveryProgress(), () -> {});
     }
 
     @Test
@@ -71,15 +84,17 @@ return CompletableFuture.completedFuture(true);
     }
 
     @Test
-void nameWithAnUnderscoreIsCheckedLikeAnyOther() throws IOException, InterruptedException {
-outside.addresses = List.of("192.0.2.7");
-assertThatThrownBy(() -> send("http://my_hooks:81/", "my_hooks:80")).hasMessageEndingWith("the host my_hooks:81");
-assertThatThrownBy(() -> WebhookClient.url("http://my_hooks:80@other_host/")).hasMessageContaining("url must be");
-send(WebhookClient.url("http://my_hooks:81/"), "my_hooks:81");
-assertThat(outside.connected).containsExactly("192.0.2.7");
-}
+    void nameWithAnUnderscoreIsCheckedLikeAnyOther() throws IOException, InterruptedException {
+        outside.addresses = List.of("192.0.2.7");
+        assertThatThrownBy(() -> send("http://my_hooks:81/", "my_hooks:80"))
+                .hasMessageEndingWith("the host my_hooks:81");
+        assertThatThrownBy(() -> WebhookClient.url("http://my_hooks:80@other_host/"))
+                .hasMessageContaining("url must be");
+        send(WebhookClient.url("http://my_hooks:81/"), "my_hooks:81");
+        assertThat(outside.connected).containsExactly("192.0.2.7");
+    }
 
-@Test
+    @Test
     void nameThatResolvesToASpecialAddressIsRefused() {
         for (String address : List.of("127.0.0.1", "169.254.7.7", "::1", "::ffff:127.0.0.1", "fe80::7")) {
             outside.addresses = List.of(address);

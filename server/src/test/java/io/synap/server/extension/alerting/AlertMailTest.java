@@ -8,6 +8,8 @@ import io.synap.server.TestPorts;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.logs.ShipperProgramsTest;
+import io.vertx.core.Vertx;
+import io.vertx.core.parsetools.RecordParser;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,8 +19,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +101,58 @@ class AlertMailTest {
             }
         } finally {
             process.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void unknownRecipientIsReportedAndADeferredOneIsRetriedAlone() {
+        List<String> accepted = new CopyOnWriteArrayList<>();
+        AtomicInteger deferrals = new AtomicInteger(2);
+        Vertx vertx = Vertx.vertx();
+        int port = vertx.createNetServer()
+                .connectHandler(socket -> {
+                    socket.write("220 mail\r\n");
+                    socket.handler(RecordParser.newDelimited("\r\n", bytes -> {
+                        String line = bytes.toString();
+                        if (line.startsWith("RCPT TO:<gone")) {
+                            socket.write("550 no such user\r\n");
+                        } else if (line.startsWith("RCPT TO:<grey") && deferrals.getAndDecrement() > 0) {
+                            socket.write("450 greylisted\r\n");
+                        } else if (line.matches("(EHLO|HELO|MAIL|RCPT|DATA|QUIT).*|\\.")) {
+                            accepted.add(line);
+                            socket.write(line.equals("DATA") ? "354 go on\r\n" : "250 ok\r\n");
+                        }
+                    }));
+                })
+                .listen(0, "127.0.0.1")
+                .await()
+                .actualPort();
+        try (LogServerFixture server = LogServerFixture.start(
+                "logs.smtp_host=127.0.0.1",
+                "logs.smtp_port=" + port,
+                "logs.smtp_tls=none",
+                "logs.mail_recipients=['*@a.test']")) {
+            String project = "/api/v1/projects/" + server.newProject();
+            server.post(
+                            project + "/alerts/channels",
+                            "{'id':'c','type':'email','backoff_ms':100,'to':['gone@a.test','ann@a.test','grey@a.test']}"
+                                    .replace('\'', '"'))
+                    .ok();
+            server.post(
+                            project + "/alerts/rules",
+                            "{'id':'r','type':'pattern','interval_ms':1000,'channels':['c']}".replace('\'', '"'))
+                    .ok();
+            server.post(project + "/logs", "failed").ok();
+            String letters = project + "/alerts/channels/c/dead-letters";
+            Eventually.untilAskingRarely(
+                    () -> !server.get(letters).ok().path("data").isEmpty());
+
+            assertThat(server.get(letters).text()).contains("sent to 2 of 3", "gone@a.test: 550 no such user");
+            assertThat(accepted)
+                    .filteredOn(line -> line.matches("RCPT.*|\\."))
+                    .startsWith("RCPT TO:<ann@a.test>", ".", "RCPT TO:<grey@a.test>", ".");
+        } finally {
+            vertx.close().await();
         }
     }
 
