@@ -19,7 +19,7 @@
     lines_processed: number;
     created_ms: number;
     error?: string;
-warnings?: string[];
+    warnings?: string[];
   }
 
   let { id: project, project: settings }: TabProps = $props();
@@ -32,7 +32,7 @@ warnings?: string[];
   const files = new Poll((signal) => list<StoredFile>(path`/${project}/files`, { search }, signal));
   const failed = $derived(files.value?.rows.filter(({ error }) => error).slice(0, ERRORS_SHOWN_MAX) ?? []);
   const warned = $derived(files.value?.rows.filter(({ warnings }) => warnings).slice(0, ERRORS_SHOWN_MAX) ?? []);
-let refusal = $state<string>();
+  let refusal = $state<string>();
 
   const columns: Column<StoredFile>[] = [
     { title: 'File', text: ({ name }) => name, href: ({ id }) => recordsLink(project, { source: id }) },
@@ -108,7 +108,8 @@ let refusal = $state<string>();
 {:else}
   <label class="card stack">
     <span>
-      Drop a log here, or choose one. You see how it is parsed before you upload it. It can be a JSON or CSV export, and compressed with gzip.
+      Drop a log here, or choose one. You see how it is parsed before you upload it. It can be a JSON or CSV export, and
+      compressed with gzip.
     </span>
     <input type="file" onchange={({ currentTarget }) => choose(currentTarget.files)} />
   </label>
@@ -122,7 +123,7 @@ let refusal = $state<string>();
   </p>
 {/each}
 {#each warned as { id, name, warnings } (id)}
-<p class="banner warn"><bdi>{name}</bdi>: {warnings?.join(' ')}</p>
+  <p class="banner warn"><bdi>{name}</bdi>: {warnings?.join(' ')}</p>
 {/each}
 <Table
   label="Files"

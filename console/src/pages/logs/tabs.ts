@@ -39,5 +39,5 @@ export const TABS: Record<string, { title: string; component: Component<TabProps
   sources: { title: 'Sources', component: Sources },
   files: { title: 'Files', component: Files },
   formats: { title: 'Formats', component: Formats },
-statistics: { title: 'Statistics', component: Statistics },
+  statistics: { title: 'Statistics', component: Statistics },
 };

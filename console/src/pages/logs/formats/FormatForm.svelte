@@ -26,13 +26,18 @@
 
   const PAUSE_MS = 250;
   const KINDS = { pattern: 'Text', fields: 'JSON, logfmt or CSV' };
-  const form = $state(untrack(() => ({
-    name: '', pattern: '', time_layout: '', entry_start: '',
-    ...edited,
-    kind: pairsText(edited?.fields) ? 'fields' : 'pattern',
-    fields: pairsText(edited?.fields),
-    levels: pairsText(edited?.levels),
-  })));
+  const form = $state(
+    untrack(() => ({
+      name: '',
+      pattern: '',
+      time_layout: '',
+      entry_start: '',
+      ...edited,
+      kind: pairsText(edited?.fields) ? 'fields' : 'pattern',
+      fields: pairsText(edited?.fields),
+      levels: pairsText(edited?.levels),
+    })),
+  );
   let preview = $state.raw<Preview & { matched?: number }>();
   let error = $state.raw<unknown>();
 
@@ -48,7 +53,10 @@
       const body = { sample: text, ...(hasLayout || typed.entry_start ? { name, ...definition(typed) } : {}) };
       const parsed = await call<Preview>('POST', path`/${project}/format-preview`, { body, signal });
       if (signal.aborted) return;
-      preview = { ...parsed, matched: hasLayout ? parsed.entries.filter(({ format }) => format === name).length : undefined };
+      preview = {
+        ...parsed,
+        matched: hasLayout ? parsed.entries.filter(({ format }) => format === name).length : undefined,
+      };
       error = undefined;
     } catch (failure) {
       if (!signal.aborted) error = failure;
@@ -73,20 +81,55 @@
 </script>
 
 <Form submit={names.includes(form.name) ? 'Replace the format' : 'Add the format'} run={save}>
-  <Field name="sample" label="Sample" type="lines" rows={4} placeholder="Paste some lines of the log. They are not stored." bind:value={sample} />
+  <Field
+    name="sample"
+    label="Sample"
+    type="lines"
+    rows={4}
+    placeholder="Paste some lines of the log. They are not stored."
+    bind:value={sample}
+  />
   <div class="columns">
     <Field name="name" label="Name" required bind:value={form.name} />
     <Field name="kind" label="Kind of log" options={KINDS} bind:value={form.kind} />
   </div>
   {#if form.kind === 'pattern'}
-    <Field name="pattern" label="Pattern" hint={'Such as %{time} [%{level}] %{user:word}: %{message}. Also logger, thread, trace_id and span_id; other names become attributes.'} bind:value={form.pattern} />
+    <Field
+      name="pattern"
+      label="Pattern"
+      hint={'Such as %{time} [%{level}] %{user:word}: %{message}. Also logger, thread, trace_id and span_id; other names become attributes.'}
+      bind:value={form.pattern}
+    />
   {:else}
-    <Field name="fields" label="Field names" hint="Such as time=meta.when, level=sev, message=txt" bind:value={form.fields} />
+    <Field
+      name="fields"
+      label="Field names"
+      hint="Such as time=meta.when, level=sev, message=txt"
+      bind:value={form.fields}
+    />
   {/if}
   <div class="columns">
-    <Field name="time_layout" label="Time layout" placeholder="detected" hint="Such as %d.%m.%Y %H:%M:%S" bind:value={form.time_layout} />
-    <Field name="entry_start" label="Start of an entry" placeholder="detected" hint="A pattern. Other lines continue an entry." bind:value={form.entry_start} />
-    <Field name="levels" label="Level names" placeholder="the usual ones" hint="Such as E7=error, W*=warn" bind:value={form.levels} />
+    <Field
+      name="time_layout"
+      label="Time layout"
+      placeholder="detected"
+      hint="Such as %d.%m.%Y %H:%M:%S"
+      bind:value={form.time_layout}
+    />
+    <Field
+      name="entry_start"
+      label="Start of an entry"
+      placeholder="detected"
+      hint="A pattern. Other lines continue an entry."
+      bind:value={form.entry_start}
+    />
+    <Field
+      name="levels"
+      label="Level names"
+      placeholder="the usual ones"
+      hint="Such as E7=error, W*=warn"
+      bind:value={form.levels}
+    />
   </div>
 </Form>
 {#if sample}
@@ -95,12 +138,23 @@
     {#if preview && !error}
       {@const { entries, matched, formats, without_time, truncated } = preview}
       {@const total = plural(entries.length, 'entry', 'entries')}
-      <Facts facts={[
-        { name: matched === undefined ? 'Parsed' : 'Matches', value: matched === undefined ? total : `${count(matched)} of ${total}`, note: truncated ? 'at the start of the sample' : undefined },
-        { name: 'Formats', value: summary(formats) },
-        { name: 'Without a time', value: count(without_time) },
-      ]} />
-      <Entries label="Entries" rows={entries} column={{ title: 'Format', text: ({ format }) => format, width: 7 }} empty="The sample has no entries." />
+      <Facts
+        facts={[
+          {
+            name: matched === undefined ? 'Parsed' : 'Matches',
+            value: matched === undefined ? total : `${count(matched)} of ${total}`,
+            note: truncated ? 'at the start of the sample' : undefined,
+          },
+          { name: 'Formats', value: summary(formats) },
+          { name: 'Without a time', value: count(without_time) },
+        ]}
+      />
+      <Entries
+        label="Entries"
+        rows={entries}
+        column={{ title: 'Format', text: ({ format }) => format, width: 7 }}
+        empty="The sample has no entries."
+      />
     {/if}
   </section>
 {/if}

@@ -18,7 +18,11 @@
 
   $effect(() => {
     const file = uploads.get(project)?.file;
-    if (file) sampleOf(file).then((text) => (sample ||= text), (error) => (unreadable = error));
+    if (file)
+      sampleOf(file).then(
+        (text) => (sample ||= text),
+        (error) => (unreadable = error),
+      );
   });
 
   const columns: Column<Format>[] = [
@@ -41,7 +45,19 @@
 {/snippet}
 
 <Problem error={formats.error ?? unreadable} />
-<Table label="Formats" rows={formats.value} {columns} key={({ name }) => name} empty="The project uses only the built-in formats. Add one for a log that is not recognized." />
+<Table
+  label="Formats"
+  rows={formats.value}
+  {columns}
+  key={({ name }) => name}
+  empty="The project uses only the built-in formats. Add one for a log that is not recognized."
+/>
 {#key edited?.name}
-  <FormatForm {project} {edited} names={formats.value?.map(({ name }) => name) ?? []} bind:sample onsaved={formats.refresh} />
+  <FormatForm
+    {project}
+    {edited}
+    names={formats.value?.map(({ name }) => name) ?? []}
+    bind:sample
+    onsaved={formats.refresh}
+  />
 {/key}

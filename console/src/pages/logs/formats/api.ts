@@ -22,17 +22,24 @@ export function formatsLink(project: string, format?: string): string {
 }
 
 export function pairsText(pairs: Record<string, string> = {}): string {
-  return Object.entries(pairs).map((pair) => pair.join('=')).join(', ');
+  return Object.entries(pairs)
+    .map((pair) => pair.join('='))
+    .join(', ');
 }
 
 /** Reads "a=b, c=d". A comma that no pair follows is a part of the value. */
 export function parsePairs(field: string, text: string): Record<string, string> {
-  const items = text.replace(/,\s*$/, '').split(/,(?=[^,]*=)/).filter((item) => item.trim());
-  return Object.fromEntries(items.map((item) => {
-    const equals = item.indexOf('=');
-    if (equals < 0) throw new Error(`Write '${field}' as pairs, such as a=b, c=d.`);
-    return [item.slice(0, equals).trim(), item.slice(equals + 1).trim()];
-  }));
+  const items = text
+    .replace(/,\s*$/, '')
+    .split(/,(?=[^,]*=)/)
+    .filter((item) => item.trim());
+  return Object.fromEntries(
+    items.map((item) => {
+      const equals = item.indexOf('=');
+      if (equals < 0) throw new Error(`Write '${field}' as pairs, such as a=b, c=d.`);
+      return [item.slice(0, equals).trim(), item.slice(equals + 1).trim()];
+    }),
+  );
 }
 
 /** The first lines of a file. */
@@ -43,7 +50,8 @@ export async function sampleOf(file: Blob): Promise<string> {
     start = (await reader.read()).value?.slice(0, SAMPLE_BYTES) ?? new Uint8Array();
     await reader.cancel();
   }
-  const encoding = start[0] === 0xff || start[1] === 0 ? 'utf-16le' : start[0] === 0xfe || start[0] === 0 ? 'utf-16be' : 'utf-8';
+  const encoding =
+    start[0] === 0xff || start[1] === 0 ? 'utf-16le' : start[0] === 0xfe || start[0] === 0 ? 'utf-16be' : 'utf-8';
   let text = new TextDecoder(encoding).decode(start, { stream: true });
   if (encoding === 'utf-8' && text.includes('\uFFFD')) text = new TextDecoder('windows-1252').decode(start);
   return start.length === SAMPLE_BYTES && text.includes('\n') ? text.slice(0, text.lastIndexOf('\n')) : text;

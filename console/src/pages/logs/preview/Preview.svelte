@@ -2,22 +2,22 @@
 <script lang="ts">
   import { bytes, count, plural } from '$lib/format';
   import { Poll } from '$lib/poll.svelte';
-import { Facts, Problem } from '$ui';
+  import { Facts, Problem } from '$ui';
   import { summary, type Counts, type Entry } from '../api';
   import Entries from '../Entries.svelte';
-import { formatsLink, formatsOf } from '../formats/api';
+  import { formatsLink, formatsOf } from '../formats/api';
   import { BYTES_MAX, LINES_MAX, type Outcome, type Part, type Question } from './messages';
 
   let { project, file, zone }: { project: string; file: File; zone: string } = $props();
 
-const UNTIMED_SHARE_MAX = 0.1;
-const formats = new Poll((signal) => formatsOf(project, signal), Infinity);
+  const UNTIMED_SHARE_MAX = 0.1;
+  const formats = new Poll((signal) => formatsOf(project, signal), Infinity);
 
   let result = $state.raw<Outcome & { entries: Entry[] }>();
 
   $effect(() => {
     if (!formats.value && !formats.error) return;
-const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type: 'module' });
+    const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type: 'module' });
     const entries: Entry[] = [];
     const end = (outcome: Outcome) => {
       result = { ...outcome, entries };
@@ -48,7 +48,7 @@ const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type
   {@const { entries, isWhole, cutLines, failure } = result}
   {@const lines = entries.reduce((sum, entry) => sum + entry.lines, 0)}
   {@const untimed = entries.filter(({ time_ms }) => !time_ms).length}
-{#if failure}
+  {#if failure}
     <Problem error="{entries.length > 0 ? 'The preview ends early' : 'There is no preview'}: {failure}." />
   {:else if !isWhole}
     <p class="banner warn">
@@ -57,9 +57,12 @@ const worker = new Worker(new URL('./parser-worker.ts', import.meta.url), { type
     </p>
   {/if}
   {#if untimed > entries.length * UNTIMED_SHARE_MAX}
-<p class="banner warn">No time was found in {count(untimed)} of {plural(entries.length, 'entry', 'entries')}. If the file has times, <a href={formatsLink(project)}>add its format</a> before you upload it.</p>
-{/if}
-{#if cutLines > 0}<p class="banner warn">Lines above 64 KiB lose their rest: {count(cutLines)} here.</p>{/if}
+    <p class="banner warn">
+      No time was found in {count(untimed)} of {plural(entries.length, 'entry', 'entries')}. If the file has times,
+      <a href={formatsLink(project)}>add its format</a> before you upload it.
+    </p>
+  {/if}
+  {#if cutLines > 0}<p class="banner warn">Lines above 64 KiB lose their rest: {count(cutLines)} here.</p>{/if}
   {#if entries.length > 0}
     <Facts
       facts={[

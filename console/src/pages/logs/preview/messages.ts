@@ -8,7 +8,7 @@ export const BYTES_MAX = 32 << 20;
 export interface Question {
   file: Blob;
   zone: string;
-formats?: Format[];
+  formats?: Format[];
 }
 
 export interface Outcome {

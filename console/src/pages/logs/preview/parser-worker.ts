@@ -48,9 +48,9 @@ onmessage = async ({ data: { file, zone, formats = [] } }: MessageEvent<Question
   try {
     const start = new Int8Array(await file.slice(0, BYTES_MAX + 1).arrayBuffer());
     for (const { name, pattern, fields, time_layout, entry_start, levels } of formats) {
-addFormat(name, pattern, Object.entries(fields).flat(), time_layout, entry_start, Object.entries(levels).flat());
-}
-parse(start, BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
+      addFormat(name, pattern, Object.entries(fields).flat(), time_layout, entry_start, Object.entries(levels).flat());
+    }
+    parse(start, BYTES_MAX, LINES_MAX, offsetsOf(zone), Date.now(), sender);
   } catch (error) {
     sender.fail(error instanceof Error ? error.message : String(error));
   }

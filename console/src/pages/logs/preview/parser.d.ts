@@ -7,7 +7,14 @@ export interface Receiver {
   fail(reason: string): void;
 }
 
-export function addFormat(name: string, pattern: string, fields: string[], timeLayout: string, entryStart: string, levels: string[]): void;
+export function addFormat(
+  name: string,
+  pattern: string,
+  fields: string[],
+  timeLayout: string,
+  entryStart: string,
+  levels: string[],
+): void;
 
 export function parse(
   file: Int8Array,
