@@ -119,6 +119,7 @@ test('a file is analysed, and compared with an earlier one', async ({ page }) =>
   await shows(main, /late\.log completed.*Quality score \d+ %/);
   await shows(page.getByRole('table', { name: 'Patterns' }), /No space left on device ?60 ?infrastructure/);
   await checkView(page);
+  await shows(page.getByRole('region', { name: 'What changed' }), /An incident began at 2024-03-01.*First evidence/);
   await button(page, /^Anomalies/).click();
   await shows(page.getByRole('list', { name: 'Anomalies' }), 'No space left on device');
   await button(page, 'Bottlenecks').click();

@@ -8,20 +8,22 @@
   import Severity from '../classes/Severity.svelte';
   import { linesLink } from '../findings/address';
   import Findings from '../findings/Findings.svelte';
+  import Incident from '../findings/Incident.svelte';
   import Pairs from '../findings/Pairs.svelte';
-  import type { Analysis, OfPattern, Result, TopPattern } from './api';
+  import type { Analysis, ExceptionGroup, OfPattern, Result, TopPattern } from './api';
   import Bottlenecks from './Bottlenecks.svelte';
   import Comparison from './Comparison.svelte';
 
   let { analysis, result }: { analysis: Analysis; result: Result } = $props();
 
-  const { summary, quality, patterns, anomalies, correlations, bottlenecks, timeline } = $derived(result);
+  const { summary, quality, patterns, anomalies, exceptions, correlations, bottlenecks, timeline } = $derived(result);
   /** The lines of a room are not in the project. */
   const project = $derived(analysis.kind === 'room' ? undefined : analysis.project);
   const parts = $derived({
     classes: 'Patterns and classes',
     anomalies: `Anomalies (${count(summary.anomalies)})`,
     correlations: `Correlations (${count(summary.correlations)})`,
+    exceptions: 'Exceptions',
     bottlenecks: 'Bottlenecks',
     comparison: 'Compare',
   });
@@ -51,12 +53,19 @@
   const isError = ({ category }: TopPattern) => category !== 'none';
   const columns: Column<TopPattern>[] = $derived([
     pattern,
-    figure('Entries', 6.5, (row) => row.count),
+    figure('Entries', 6.5, (row) => (isError(row) ? (row.problem_count ?? row.count) : row.count)),
     { title: 'Class', text: (row) => (isError(row) ? row.category : 'no error'), width: 8 },
     { title: 'Severity', cell: severity, width: 6.5 },
     figure('Confidence', 7.5, (row) => (isError(row) ? row.confidence : undefined), percent),
     { title: 'Evidence', text: ({ evidence }) => evidence.map(({ matched }) => matched).join(', '), width: 13 },
   ]);
+  const exceptionColumns: Column<ExceptionGroup>[] = [
+    { title: 'Exception', text: (row) => row.type, mono: true },
+    { title: 'Origin', text: (row) => row.origin ?? '', mono: true },
+    { title: 'Service', text: (row) => row.service, width: 9 },
+    figure('Entries', 6.5, (row) => row.count),
+    { title: 'First', text: (row) => second(row.first_ms), width: 11 },
+  ];
 </script>
 
 {#snippet severity(row: TopPattern)}<Severity severity={row.severity} />{/snippet}
@@ -69,6 +78,7 @@
 {#if summary.records === 0}
   <p class="card">The input had no records. Start an analysis with another range or level.</p>
 {:else}
+  {#if anomalies[0]?.change}<Incident cause={anomalies[0]} change={anomalies[0].change} />{/if}
   <div class="columns">
     <Chart
       title="Entries per {duration(timeline[0]?.width_ms)}"
@@ -125,6 +135,14 @@
       summary.correlations,
       'No pattern comes with an error more often than chance explains.',
     )}
+  {:else if part === 'exceptions'}
+    <Table
+      label="Exceptions"
+      rows={exceptions}
+      columns={exceptionColumns}
+      key={(row) => row}
+      empty="No record has an exception."
+    />
   {:else if part === 'bottlenecks'}
     <Bottlenecks rows={bottlenecks} {pattern} />
   {:else}

@@ -40,6 +40,7 @@ export interface Result {
   };
   quality: { score: number; accuracy: number | null; completion: number; confidence: number | null };
   patterns: TopPattern[];
+  exceptions: ExceptionGroup[];
   anomalies: Finding[];
   correlations: Pair[];
   bottlenecks: Bottleneck[];
@@ -53,10 +54,19 @@ export interface OfPattern {
 
 export interface TopPattern extends OfPattern {
   count: number;
+  problem_count?: number;
   category: string;
   severity: string;
   confidence: number;
   evidence: { rule: string; matched: string }[];
+}
+
+export interface ExceptionGroup {
+  service: string;
+  type: string;
+  origin: string | null;
+  count: number;
+  first_ms: number;
 }
 
 export interface Timing {

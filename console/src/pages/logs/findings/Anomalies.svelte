@@ -29,7 +29,8 @@
     {:else}
       <p class="muted">
         {plural(total, 'anomaly', 'anomalies')}, judged by {plural(records, 'record')} in windows of
-        {duration(window_ms)}. Errors come first, and then the highest scores. A score of 1 just passes the threshold.
+        {duration(window_ms)}. Incidents come first, each from its probable cause to its symptoms. A score of 1 just
+        passes the threshold.
         {#if total > findings.length}Only the first {count(findings.length)} are shown; choose a range or a kind.{/if}
       </p>
       <Findings {findings} project={id} source={body.source} />

@@ -7,6 +7,9 @@
     session: 'Unusual session',
     value: 'Unusual value',
     silence: 'Silence',
+    error_rate: 'More errors',
+    status: 'Failed requests',
+    latency: 'Higher latency',
   };
 </script>
 
@@ -39,7 +42,7 @@
 
 <div class="stack" role="list" aria-label="Anomalies">
   {#each findings as finding, at (at)}
-    {@const { kind, level, from_ms, to_ms, score, template, pattern_id, source, session } = finding}
+    {@const { kind, level, from_ms, to_ms, score, template, pattern_id, source, session, change } = finding}
     {@const related = finding.related_pattern_ids.length}
     <div class="card stack" role="listitem">
       <div class="row">
@@ -48,14 +51,22 @@
         {#if pattern_id}<Level {level} />{/if}
         <span>{second(from_ms)}{to_ms - from_ms >= 1000 ? ` for ${duration(to_ms - from_ms)}` : ''}</span>
         <span class="muted">score {count(score)}</span>
+        {#if change}<span class="muted">incident {change.incident}{change.ongoing ? ', ongoing' : ''}</span>{/if}
       </div>
       {#if template}<code>{template}</code>{/if}
       {#if session}<p>Session <code>{session}</code></p>{/if}
-      {#if source && !template}<p>Source <code>{source}</code></p>{/if}
+      {#if source && !template && !change}<p>Source <code>{source}</code></p>{/if}
       <p>
         {finding.explanation}
         {#if related > 0}{plural(related, 'further pattern')} did the same.{/if}
       </p>
+      {#if change}
+        {#if change.evidence}<p>
+            {kind === 'silence' ? 'Last record' : 'First evidence'}: <code>{change.evidence}</code>
+          </p>{/if}
+        {#if change.origin}<p>Origin: <code>{change.origin}</code></p>{/if}
+        {#each change.preceded_by as line, place (place)}<p>Just before: <code>{line}</code></p>{/each}
+      {/if}
       {#if project}
         <div class="row links">
           <a href={linesLink(project, linesOf(finding))}>Show its lines</a>

@@ -4,7 +4,7 @@ export interface Calculation {
 }
 
 export interface Finding {
-  kind: 'new_pattern' | 'frequency' | 'mix' | 'session' | 'value' | 'silence';
+  kind: 'new_pattern' | 'frequency' | 'mix' | 'session' | 'value' | 'silence' | 'error_rate' | 'status' | 'latency';
   from_ms: number;
   to_ms: number;
   score: number;
@@ -17,6 +17,19 @@ export interface Finding {
   source: string | null;
   session: string | null;
   related_pattern_ids: string[];
+  change?: Change | null;
+}
+
+/** The place of a finding in an incident. */
+export interface Change {
+  incident: number;
+  began_ms: number;
+  ongoing: boolean;
+  service: string;
+  exception: string | null;
+  origin: string | null;
+  evidence: string;
+  preceded_by: string[];
 }
 
 export interface Anomalies extends Calculation {

@@ -48,7 +48,10 @@ final class AnomalyCliCommands {
                                 "mix",
                                 "session",
                                 "value",
-                                "silence"),
+                                "silence",
+                                "error_rate",
+                                "status",
+                                "latency"),
                         CliParameter.time("--window TIME", "window_ms", "Compare counts in windows of this length."),
                         CliParameter.time(
                                 "--history TIME", "history_ms", "The baseline before the range; default: 28d."),

@@ -13,6 +13,7 @@ import io.synap.cli.output.CliEventLineBuilder;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.TableColumns;
 import io.synap.client.wire.Value;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -118,13 +119,43 @@ final class LogAnalysisCliCommands {
         if (result.isNull() || run.output().isJson()) {
             return CliResultPrinter.result().print(run, analysis);
         }
+        result.get("anomalies").elements().stream()
+                .limit(1)
+                .filter(each -> !each.get("change").isNull())
+                .forEach(cause -> printIncident(run.output(), cause));
         Map<String, Value> fields = new LinkedHashMap<>(analysis.members());
         fields.putAll(result.members());
         fields.remove("result");
         fields.values().removeIf(Value::isNull);
         TableColumns patterns = new TableColumns("count", "level", "category", "severity", "template");
         return LogProjectCliCommands.print(
-                run, new Value.Structure(fields), List.of(Map.entry("patterns", patterns), BOTTLENECKS));
+                run,
+                new Value.Structure(fields),
+                List.of(
+                        Map.entry(
+                                "anomalies",
+                                new TableColumns()
+                                        .instant("from", "from_ms")
+                                        .column("kind")
+                                        .column("explanation")
+                                        .column("template")),
+                        Map.entry("exceptions", new TableColumns("count", "service", "type", "origin")),
+                        Map.entry("patterns", patterns),
+                        BOTTLENECKS));
+    }
+
+    private static void printIncident(CliOutput output, Value cause) {
+        Value change = cause.get("change");
+        Map<String, Value> fields = new LinkedHashMap<>();
+        fields.put(
+                "incident_began",
+                new Value.Text(
+                        Instant.ofEpochMilli(change.get("began_ms").integer()).toString()));
+        fields.put("probable_cause", cause.get("explanation"));
+        List.of("exception", "origin", "evidence").forEach(name -> fields.put(name, change.get(name)));
+        fields.values().removeIf(Value::isNull);
+        output.result(new Value.Structure(fields));
+        output.result(new Value.Text(""));
     }
 
     private static int printComparison(CliInvocation run, Value comparison) {

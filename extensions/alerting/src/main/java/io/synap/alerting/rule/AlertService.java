@@ -9,6 +9,7 @@ import io.synap.extension.ExtensionService;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
 import io.synap.extension.metrics.ServerMetricSource;
+import io.synap.logs.analysis.anomaly.LiveIncidentMonitor;
 import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.SynapException;
@@ -43,6 +44,7 @@ public final class AlertService implements ExtensionService {
     private final AlertCounters counters;
     private final LogProjectStore store;
     private final LogSearchIndex index;
+    private final LiveIncidentMonitor incidents;
     private final ServerMetricSource serverMetrics;
     private final NotificationDispatcher channels;
     private final Map<String, ProjectAlertEvaluator> projects = new ConcurrentHashMap<>();
@@ -64,6 +66,7 @@ public final class AlertService implements ExtensionService {
         this.counters = counters;
         this.serverMetrics = serverMetrics;
         this.index = index;
+        this.incidents = new LiveIncidentMonitor(store);
         this.store = store;
         this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firing);
     }
@@ -115,6 +118,7 @@ public final class AlertService implements ExtensionService {
             started = false;
             stopped = List.copyOf(projects.values());
             projects.clear();
+            incidents.clear();
             stopped.forEach(ProjectAlertEvaluator::stop);
             if (threads != null) {
                 threads.shutdown();
@@ -202,7 +206,7 @@ public final class AlertService implements ExtensionService {
         }
         return rule.trigger().type() == AlertRuleType.QUERY
                 ? new LogQlAlertCondition(store, index, project, rule.trigger())
-                : new AnomalyAlertCondition(store, project, rule.trigger());
+                : new AnomalyAlertCondition(store, incidents, project, rule.trigger());
     }
 
     int groupsOfProject() {

@@ -13,6 +13,7 @@ import io.synap.logs.assistant.context.AnalysisPromptContext;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The evidence on the subject of a query. Nothing in it is redacted yet. Immutable.
@@ -43,8 +44,14 @@ record AssistantEvidence(
         }
     }
 
-    /** @param pattern has no id if it is a pasted entry, and no times if it is a rare one of an analysis */
-    record Item(AnalysisReport.TopPattern pattern, List<KnowledgeSuggester.Suggestion> knowledge) {}
+    /**
+     * @param pattern has no id if it is a pasted entry, and no times if it is a rare one of an analysis
+     * @param finding the change that the pattern stands for; null if it is no part of an incident
+     */
+    record Item(
+            AnalysisReport.TopPattern pattern,
+            List<KnowledgeSuggester.Suggestion> knowledge,
+            @Nullable AnomalyFinding finding) {}
 
     List<KnowledgeSuggester.Suggestion> knowledge() {
         Set<String> ids = new HashSet<>();
@@ -62,6 +69,7 @@ record AssistantEvidence(
         focus.stream()
                 .map(each -> each.pattern().patternId())
                 .filter(id -> !id.isEmpty())
+                .distinct()
                 .forEach(patterns::add);
         ArrayNode entries = json.putArray("knowledge_ids");
         knowledge().forEach(each -> entries.add(each.id()));

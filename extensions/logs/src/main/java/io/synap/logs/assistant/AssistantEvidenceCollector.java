@@ -2,6 +2,7 @@ package io.synap.logs.assistant;
 
 import io.synap.extension.redaction.InvisibleCharacterFilter;
 import io.synap.extension.text.TextTruncation;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -60,6 +62,7 @@ final class AssistantEvidenceCollector {
             Pattern.compile("(?i)\\b(?:unusual|anomal|spike|burst|strange|changed|sudden)\\w*");
     private static final Pattern RELATED = Pattern.compile("(?i)\\b(?:correlat|related|together|root cause)\\w*");
 
+    private static final Pattern CAUSE = Pattern.compile("(?i)\\b(?:root cause|changed)\\b");
     private static final Pattern FREQUENT =
             Pattern.compile("(?i)\\b(?:most (?:frequent\\w*|common|often)|top|noisiest)\\b");
     private static final Pattern BEGINNING = Pattern.compile(
@@ -133,12 +136,17 @@ final class AssistantEvidenceCollector {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
         if (wording.size() == 0 && FREQUENT.matcher(question).find()) {
-            return Optional.of(
-                    ordered(Comparator.comparingLong(each -> -each.count()), AssistantEvidence.Choice.MOST_FREQUENT));
+            return Optional.of(ordered(
+                    Comparator.comparingLong(each -> -each.problems()), AssistantEvidence.Choice.MOST_FREQUENT));
         }
         if (wording.size() == 0 && BEGINNING.matcher(question).find()) {
             return Optional.of(
                     ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
+        }
+        if (wording.size() == 0
+                && CAUSE.matcher(question).find()
+                && !context.incident().isEmpty()) {
+            return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
         boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(each -> hasMost(wording, each));
         AssistantEvidence found =
@@ -212,12 +220,30 @@ final class AssistantEvidenceCollector {
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
         List<TopPattern> problems = context.problems();
         // A flood of warnings says as much as a further single error.
-        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(each -> -each.count()));
+        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(each -> -each.problems()));
         List<TopPattern> worst = Stream.concat(problems.stream().limit(SEVERE_MAX), frequent)
                 .distinct()
                 .limit(PROBLEMS_MAX)
                 .toList();
-        return about(worst, null, choice);
+        List<AnomalyFinding> incident =
+                context.incident().stream().limit(PROBLEMS_MAX).toList();
+        if (incident.isEmpty()) {
+            return about(worst, null, choice);
+        }
+        Stream<AssistantEvidence.Item> others = worst.stream()
+                .filter(pattern -> incident.stream()
+                        .noneMatch(each -> pattern.patternId().equals(each.patternId())
+                                || each.relatedPatternIds().contains(pattern.patternId())))
+                .map(each -> withKnowledge(each, null));
+        return new AssistantEvidence(
+                context,
+                Stream.concat(incident.stream().map(each -> withKnowledge(pattern(each), each)), others)
+                        .limit(PROBLEMS_MAX)
+                        .toList(),
+                findings(AnalysisReport::anomalies, false, each -> !incident.contains(each)),
+                findings(AnalysisReport::correlations, true, _ -> true),
+                findings(AnalysisReport::bottlenecks, true, _ -> true),
+                choice);
     }
 
     /**
@@ -233,7 +259,7 @@ final class AssistantEvidenceCollector {
                 words -> question == null || words.matcher(question).find();
         return new AssistantEvidence(
                 context,
-                patterns.stream().map(this::withKnowledge).toList(),
+                patterns.stream().map(each -> withKnowledge(each, null)).toList(),
                 findings(AnalysisReport::anomalies, asks.test(UNUSUAL), each -> ids.contains(each.patternId())),
                 findings(
                         AnalysisReport::correlations,
@@ -252,14 +278,28 @@ final class AssistantEvidenceCollector {
                 .toList();
     }
 
-    private AssistantEvidence.Item withKnowledge(TopPattern pattern) {
+    private AssistantEvidence.Item withKnowledge(TopPattern pattern, @Nullable AnomalyFinding finding) {
         String text = TextTruncation.cut(
                 pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
-                text.isBlank()
-                        ? List.of()
-                        : knowledge.suggest(query.project(), pattern.patternId(), text, ENTRIES_MAX));
+                text.isBlank() ? List.of() : knowledge.suggest(query.project(), pattern.patternId(), text, ENTRIES_MAX),
+                finding);
+    }
+
+    /** The records of a change, which can be of another class than the rest of their pattern. */
+    private TopPattern pattern(AnomalyFinding finding) {
+        AnomalyFinding.Change change = Objects.requireNonNull(finding.change());
+        String id = Objects.requireNonNullElse(finding.patternId(), "");
+        String template = Objects.requireNonNullElse(finding.template(), "");
+        return AnalysisPromptContext.classified(
+                summary(id, template, change.records(), LogEntryLevel.of(finding.level())),
+                change.evidence(),
+                classifier.classify(
+                        List.of(id),
+                        Objects.requireNonNullElse(change.exception(), template),
+                        finding.level(),
+                        change.evidence()));
     }
 
     /** As the analysis has it, or else as the project has. */

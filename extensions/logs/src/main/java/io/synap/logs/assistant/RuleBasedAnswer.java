@@ -2,6 +2,8 @@ package io.synap.logs.assistant;
 
 import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.tokenbudget.LlmTokenEstimator;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
 import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.correlation.CorrelationFinding;
@@ -40,7 +42,9 @@ final class RuleBasedAnswer {
 
     static String of(AssistantQuery query, AssistantEvidence evidence, TextRedactor redaction) {
         RuleBasedAnswer briefing = new RuleBasedAnswer(evidence, redaction);
+        evidence.focus().forEach(each -> redaction.learn(each.pattern().example()));
         if (!query.isNarrow()) {
+            briefing.onset();
             briefing.summary();
         }
         for (int i = 0; i < evidence.focus().size(); i++) {
@@ -54,19 +58,63 @@ final class RuleBasedAnswer {
         return briefing.text.toString().strip();
     }
 
+    private void onset() {
+        List<AnomalyFinding.Change> changes = evidence.context().incident().stream()
+                .map(AnomalyFinding::change)
+                .toList();
+        boolean isListed = evidence.focus().stream().anyMatch(each -> each.finding() != null);
+        if (isListed || (!changes.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
+            text.append("An incident began at " + time(changes.getFirst().beganMs())
+                    + (changes.stream().anyMatch(AnomalyFinding.Change::ongoing)
+                            ? " and lasts until the end of the records."
+                            : " and has ended.")
+                    + (isListed ? " What changed comes first, from the probable cause to its symptoms.\n" : "\n"));
+        }
+    }
+
+    private void change(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
+        String subject = change.exception() != null
+                ? change.exception()
+                : finding.template() != null ? finding.template() : change.route();
+        text.append("\n" + number + ". " + finding.title() + " in " + line(change.service())
+                        + (subject == null ? "" : ": " + line(subject)))
+                .append("\nWhat happened: From " + time(finding.fromMs())
+                        + (change.resolutionMs() > 1000
+                                ? " (to within " + AnomalyTextFormat.duration((double) change.resolutionMs()) + ")"
+                                : "")
+                        + ", " + line(finding.explanation())
+                        + (finding.patternId() == null ? "" : " Pattern " + finding.patternId() + ".") + "\n");
+        String label = finding.kind() == Kind.SILENCE ? "Last record: " : "First evidence: ";
+        for (String each : redaction.apply(change.evidence()).lines().toList()) {
+            detail(label + cut(each));
+            label = "  ";
+        }
+        if (change.origin() != null) {
+            detail("Origin: " + line(change.origin()));
+        }
+        change.precededBy().forEach(each -> detail("Just before: " + line(each)));
+        TopPattern pattern = item.pattern();
+        if (finding.kind() != Kind.SILENCE && finding.kind() != Kind.LATENCY && pattern.confidence() > 0) {
+            advise(TroubleshootingAdvice.of(pattern), number, basis(pattern, redaction.apply(pattern.example())));
+        }
+        item.knowledge().forEach(entry -> quote(entry, number));
+    }
+
     private void summary() {
         text.append(evidence.context()
                 .analysis()
-                .map(RuleBasedAnswer::summary)
+                .map(this::summary)
                 .orElse("The project has no completed analysis, so this is about its patterns alone."));
         text.append(evidence.choice().sentence).append('\n');
         if (!evidence.focus().isEmpty()
-                && evidence.focus().stream().allMatch(each -> each.pattern().category() == LogErrorCategory.NONE)) {
+                && evidence.focus().stream()
+                        .allMatch(
+                                each -> each.finding() == null && each.pattern().category() == LogErrorCategory.NONE)) {
             text.append("None of the following patterns reports a problem; others can.\n");
         }
     }
 
-    private static String summary(CompletedAnalysis analysis) {
+    private String summary(CompletedAnalysis analysis) {
         AnalysisReport.Summary all = analysis.report().summary();
         long problems =
                 all.classes().values().stream().mapToLong(count -> count).sum();
@@ -79,11 +127,17 @@ final class RuleBasedAnswer {
                                         .map(each -> each.getKey() + " " + each.getValue())
                                         .collect(Collectors.joining(", "))
                                 + ").")
-                + (all.partial() == null ? "" : " It is partial: " + all.partial() + ".");
+                + (all.partial() == null ? "" : " It is partial: " + all.partial() + ".")
+                + all.limitsReached().stream().map(each -> " " + line(each)).collect(Collectors.joining());
     }
 
     /** @param number in a list; 0 if it is alone */
     private void explain(AssistantEvidence.Item item, int number) {
+        AnomalyFinding finding = item.finding();
+        if (finding != null && finding.change() != null) {
+            change(item, finding, finding.change(), number);
+            return;
+        }
         TopPattern pattern = item.pattern();
         String example = redaction.apply(pattern.example());
         String template = redaction.apply(pattern.template());
@@ -93,7 +147,8 @@ final class RuleBasedAnswer {
                 .append(
                         pattern.patternId().isEmpty()
                                 ? "An entry"
-                                : records(pattern.count()) + " of the pattern " + pattern.patternId())
+                                : (isProblem && pattern.problems() < pattern.count() ? pattern.problems() + " of " : "")
+                                        + records(pattern.count()) + " of the pattern " + pattern.patternId())
                 .append(
                         pattern.level().equals(LogEntryLevel.UNKNOWN.text())
                                 ? ""
@@ -176,7 +231,10 @@ final class RuleBasedAnswer {
                 evidence.anomalies(),
                 each -> time(each.fromMs()) + ", "
                         + line(Objects.requireNonNullElse(
-                                each.template(), Objects.requireNonNullElse(each.source(), "all records")))
+                                each.template(),
+                                each.change() != null
+                                        ? each.title()
+                                        : Objects.requireNonNullElse(each.source(), "all records")))
                         + ": " + line(each.explanation()));
         list(
                 "Occurring together (this does not prove a cause)",

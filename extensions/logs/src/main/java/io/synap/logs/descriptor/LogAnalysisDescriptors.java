@@ -70,7 +70,10 @@ public final class LogAnalysisDescriptors {
             map("classes", JsonType.INTEGER, "The number of records of each class."),
             string("partial", "Why not all records were read; null if they were.")
                     .orNull(),
-            array("limits_reached", JsonType.STRING, "What was omitted to bound the memory."));
+            array(
+                    "limits_reached",
+                    JsonType.STRING,
+                    "What was omitted to bound the memory, and warnings about its files."));
     private static final FieldSchema ANALYSIS_QUALITY_TYPE = type(
             "AnalysisQuality",
             number("score", "The completion times the mean of accuracy and confidence; 0 without records."),
@@ -93,7 +96,18 @@ public final class LogAnalysisDescriptors {
             string("category", "The class of the pattern; none if it reports no error."),
             string("severity", "How urgent the error is."),
             number("confidence", "The share of the evidence that is for the class."),
-            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class."));
+            array("evidence", LogCommandFields.CLASS_EVIDENCE_TYPE, "What has decided the class."),
+            optional(integer("problem_count", "How many of its records report a problem.")
+                    .orNull()));
+    private static final FieldSchema EXCEPTION_GROUP_TYPE = type(
+            "ExceptionGroup",
+            LogFindingDescriptors.SERVICE,
+            string("type", "The class of the exception."),
+            LogFindingDescriptors.ORIGIN,
+            ENTRY_COUNT,
+            FIRST_MS,
+            LAST_MS,
+            string("example", "An excerpt of a record."));
     private static final FieldSchema ANALYSIS_STEP_TYPE = type(
             "AnalysisStep",
             LogPatternDescriptors.START_MS,
@@ -108,7 +122,11 @@ public final class LogAnalysisDescriptors {
                     "patterns",
                     ANALYSIS_PATTERN_TYPE,
                     "The 25 most frequent patterns, and as many of those that report errors and of the critical ones."),
-            array("anomalies", LogFindingDescriptors.ANOMALY_FINDING_TYPE, "The 20 strongest anomalies."),
+            array(
+                    "anomalies",
+                    LogFindingDescriptors.ANOMALY_FINDING_TYPE,
+                    "The first 20 anomalies, the probable cause first."),
+            array("exceptions", EXCEPTION_GROUP_TYPE, "The 20 most frequent exceptions, by service, type and origin."),
             array(
                     "correlations",
                     LogFindingDescriptors.LOG_CORRELATION_TYPE,

@@ -25,6 +25,7 @@ import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
+import io.synap.protocol.command.JsonType;
 import java.time.Duration;
 
 /** The commands and fields of anomalies, correlations and bottlenecks. Immutable. */
@@ -42,8 +43,10 @@ public final class LogFindingDescriptors {
             .range(1, 500);
     public static final Field SENSITIVITY = string("sensitivity", "The detection sensitivity; medium by default.")
             .oneOf("low", "medium", "high");
-    public static final Field KINDS =
-            array("kinds", STRING, "Only these of new_pattern, frequency, mix, session, value and silence.");
+    public static final Field KINDS = array(
+            "kinds",
+            STRING,
+            "Only these of new_pattern, frequency, mix, session, value, silence, error_rate, status and latency.");
     public static final Field WINDOW_MS = integer(
                     "window_ms",
                     "Counts are compared in windows of at least this length. By default the range decides.")
@@ -87,9 +90,36 @@ public final class LogFindingDescriptors {
     public static final Field BUCKETS =
             integer("buckets", "The maximum number of buckets; 100 by default.").range(2, 1000);
 
+    static final Field SERVICE = string("service", "The service; the file or source if the records name none.");
+    static final Field ORIGIN =
+            string("origin", "The innermost stack frame outside libraries.").orNull();
+    private static final FieldSchema CHANGE_TYPE = type(
+            "IncidentChange",
+            integer("incident", "The number of the incident; 1 is the largest."),
+            integer("began_ms", "The start of the incident."),
+            integer("resolution_ms", "How exactly the start of the finding is known."),
+            flag("ongoing", "Whether it lasts until the end of the records."),
+            SERVICE,
+            string("route", "The method and the path, if only one route has changed.")
+                    .orNull(),
+            string("exception", "The type and the message of its exception.").orNull(),
+            ORIGIN,
+            RECORDS,
+            string("evidence", "An excerpt of its first record; for a silence, of the last one or empty."),
+            array("preceded_by", STRING, "Up to three rare records of the service just before it."));
     static final FieldSchema ANOMALY_FINDING_TYPE = type(
             "AnomalyFinding",
-            string("kind", "What is unusual.").oneOf("new_pattern", "frequency", "mix", "session", "value", "silence"),
+            string("kind", "What is unusual.")
+                    .oneOf(
+                            "new_pattern",
+                            "frequency",
+                            "mix",
+                            "session",
+                            "value",
+                            "silence",
+                            "error_rate",
+                            "status",
+                            "latency"),
             integer("from_ms", "Its start."),
             integer("to_ms", "The first time after it."),
             SCORE,
@@ -104,7 +134,8 @@ public final class LogFindingDescriptors {
             FINDING_TEMPLATE,
             FINDING_SOURCE,
             string("session", "The name of the session.").orNull(),
-            array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."));
+            array("related_pattern_ids", STRING, "Up to 100 further patterns that did the same at the same time."),
+            optional(field("change", anyOf(CHANGE_TYPE, JsonType.NULL), "Its place in an incident.")));
     static final FieldSchema PERCENTILES = FieldSchema.of(
             number("p50_ms", "A percentile, within 1 %."),
             number("p95_ms", "A percentile, within 1 %."),
@@ -213,7 +244,10 @@ public final class LogFindingDescriptors {
                     "logs.find_anomalies", "Detects anomalies in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
             .answers(
-                    array("findings", ANOMALY_FINDING_TYPE, "Those of errors first, and then by score."),
+                    array(
+                            "findings",
+                            ANOMALY_FINDING_TYPE,
+                            "Those of incidents, the probable cause first; then errors; then by score."),
                     TOTAL,
                     map("kinds", INTEGER, "The number of findings of each kind."),
                     FINDING_RECORDS,

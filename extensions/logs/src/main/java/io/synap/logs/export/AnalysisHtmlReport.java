@@ -31,6 +31,8 @@ final class AnalysisHtmlReport {
     /** The rest of a long list is folded. */
     private static final int OPEN_ITEMS = 6;
 
+    private static final int LEADING_CHANGES = 3;
+
     private final JsonNode document;
     private final AnalysisReport report;
     private final AnalysisReport.Summary summary;
@@ -73,6 +75,7 @@ final class AnalysisHtmlReport {
         html.add("</p></header>\n<main>");
         notices();
         if (summary.records() > 0) {
+            incident();
             overview();
             findings();
         }
@@ -96,6 +99,7 @@ final class AnalysisHtmlReport {
         if (summary.partial() != null) {
             notice("This result is partial.", capital(text(document.at("/result/summary"), "partial")) + ".");
         }
+        document.at("/result/summary/limits_reached").forEach(each -> notice("Note.", each.asText()));
         long missing = document.path("records_missing").asLong();
         if (missing > 0) {
             notice(
@@ -107,6 +111,32 @@ final class AnalysisHtmlReport {
 
     private void notice(String title, String text) {
         html.add("<p class=\"notice\" role=\"note\"><strong>{}</strong> {}</p>", title, text);
+    }
+
+    private void incident() {
+        List<JsonNode> changes = list("anomalies").stream()
+                .filter(each -> each.at("/change/incident").asInt() == 1)
+                .limit(LEADING_CHANGES)
+                .toList();
+        if (!changes.isEmpty()) {
+            section(
+                    "What changed",
+                    "An incident began on "
+                            + valueFormat.time(
+                                    changes.getFirst().at("/change/began_ms").asLong())
+                            + ". The probable cause comes first.",
+                    changes,
+                    this::anomaly);
+        }
+    }
+
+    private void anomaly(JsonNode anomaly) {
+        new ReportItemRenderer(html, document, report, valueFormat)
+                .anomaly(
+                        anomaly,
+                        report.anomalies()
+                                .get(list("anomalies").indexOf(anomaly))
+                                .title());
     }
 
     private void overview() {
@@ -178,7 +208,7 @@ final class AnalysisHtmlReport {
                         .code(text(each, "template"))
                         .add(
                                 "{}, with {} severity.</dd>",
-                                count(each.path("count").asLong(), "time"),
+                                count(ReportItemRenderer.problemCount(each), "time"),
                                 text(each, "severity")));
         list("bottlenecks").stream()
                 .limit(1)
@@ -195,7 +225,7 @@ final class AnalysisHtmlReport {
         ReportItemRenderer items = new ReportItemRenderer(html, document, report, valueFormat);
         List<JsonNode> patterns = list("patterns");
         long most = problems().stream()
-                .mapToLong(each -> each.path("count").asLong())
+                .mapToLong(ReportItemRenderer::problemCount)
                 .max()
                 .orElse(1);
         section(
@@ -207,7 +237,10 @@ final class AnalysisHtmlReport {
                 "Anomalies",
                 "What differs from the rest of the records." + firstOf("anomalies", summary.anomalies()),
                 list("anomalies"),
-                items::anomaly);
+                this::anomaly);
+        if (!report.exceptions().isEmpty()) {
+            section("Exceptions", "By type and origin, the most frequent first.", list("exceptions"), items::exception);
+        }
         section(
                 "Correlations",
                 "Messages that occur together more often than chance explains. That does not prove a cause."
@@ -271,7 +304,7 @@ final class AnalysisHtmlReport {
         if (quality.confidence() != null) {
             fact("Confidence", percent(quality.confidence()) + " in the kinds of cause, as the rules estimate it");
         }
-        fact("Left out", String.join(" ", summary.limitsReached()));
+
         fact(
                 "Redaction",
                 document.path("redacted").asBoolean()

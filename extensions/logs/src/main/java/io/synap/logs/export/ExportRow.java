@@ -3,6 +3,7 @@ package io.synap.logs.export;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.query.records.LogRecordQuery;
 
 /** A row of a table. Confined to one thread. */

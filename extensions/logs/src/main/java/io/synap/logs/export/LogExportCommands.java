@@ -11,6 +11,7 @@ import io.synap.extension.command.ExtensionReply;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.descriptor.LogExportDescriptors;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;

@@ -9,6 +9,7 @@ import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.knowledge.KnowledgeSuggester;
 import io.synap.logs.analysis.report.AnalysisReport;
 import io.synap.logs.analysis.report.CompletedAnalysis;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectStore;

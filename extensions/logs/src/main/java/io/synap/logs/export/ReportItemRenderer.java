@@ -18,7 +18,15 @@ import java.util.List;
  */
 record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat figures) {
     void pattern(JsonNode pattern, long most, String kind) {
-        long count = pattern.path("count").asLong();
+        pattern(pattern, pattern.path("count").asLong(), most, kind);
+    }
+
+    static long problemCount(JsonNode pattern) {
+        return pattern.path(pattern.hasNonNull("problem_count") ? "problem_count" : "count")
+                .asLong();
+    }
+
+    private void pattern(JsonNode pattern, long count, long most, String kind) {
         row(pattern, count(count), count / (double) report.summary().records(), count / (double) most, kind);
     }
 
@@ -32,7 +40,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
 
     void problem(JsonNode pattern, long most) {
         String severity = text(pattern, "severity");
-        pattern(pattern, most, text(pattern, "category"));
+        pattern(pattern, problemCount(pattern), most, text(pattern, "category"));
         html.add(
                 "<p class=\"facts\"><span class=\"badge {}\">{} severity</span><span>{}</span><span>{}</span></p>",
                 severity,
@@ -72,15 +80,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         html.add("</div>");
     }
 
-    void anomaly(JsonNode anomaly) {
-        boolean isMore =
-                anomaly.path("observed").asDouble() > anomaly.path("expected").asDouble();
-        String title = switch (text(anomaly, "kind")) {
-            case "new_pattern" -> "First appearance";
-            case "frequency" -> isMore ? "More records than usual" : "Fewer records than usual";
-            case "silence" -> "Silence";
-            default -> "Unusual " + text(anomaly, "kind");
-        };
+    void anomaly(JsonNode anomaly, String title) {
         html.add("<h3>{}</h3><p class=\"facts\">", title);
         level(anomaly);
         html.add(
@@ -97,6 +97,29 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
             html.code(text(anomaly, "template"));
         }
         html.add("<p>{}</p>", text(anomaly, "explanation"));
+        JsonNode change = anomaly.path("change");
+        quote(text(anomaly, "kind").equals("silence") ? "Last record" : "First evidence", change.path("evidence"));
+        quote("Origin", change.path("origin"));
+        change.path("preceded_by").forEach(each -> quote("Just before", each));
+    }
+
+    void exception(JsonNode group) {
+        html.code(text(group, "type"))
+                .add(
+                        "<p class=\"facts\"><bdi>{}</bdi><span>{}</span><span>{}</span></p>",
+                        text(group, "service"),
+                        count(group.path("count").asLong(), "time"),
+                        figures.span(
+                                group.path("first_ms").asLong(),
+                                group.path("last_ms").asLong()));
+        quote("Origin", group.path("origin"));
+        quote("Example", group.path("example"));
+    }
+
+    private void quote(String label, JsonNode line) {
+        if (line.isTextual() && !line.asText().isEmpty()) {
+            html.add("<p class=\"example\">{}: ", label).code(line.asText()).add("</p>");
+        }
     }
 
     private void level(JsonNode item) {

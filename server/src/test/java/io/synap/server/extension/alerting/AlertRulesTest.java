@@ -276,6 +276,30 @@ class AlertRulesTest {
     }
 
     @Test
+    void anOutageNotifiesOnceAlsoAcrossAFailover() {
+        project.send(requests(1800, 200));
+        project.rule("'type':'anomaly','window_ms':60000,'cooldown_ms':0");
+        for (int step = 0; step < 12; step++) {
+            CLOCK.advance(Duration.ofMinutes(5));
+            project.send(requests(300, step < 9 ? 502 : 200));
+            if (step == 4) {
+                project.pause(Duration.ofSeconds(1));
+            }
+            project.evaluate();
+        }
+
+        assertThat(project.told()).containsExactly("firing status web", "resolved status web");
+    }
+
+    /** Those of the last seconds. */
+    private static String[] requests(int seconds, int status) {
+        return IntStream.iterate(seconds, ago -> ago > 0, ago -> ago - 3)
+                .mapToObj(ago -> "time=" + CLOCK.instant().minusSeconds(ago)
+                        + " level=info msg=served service=web path=/cart status=" + status)
+                .toArray(String[]::new);
+    }
+
+    @Test
     void dryRunShowsTheNotificationAndSendsNothing() {
         project.send(error("a"), error("b"));
         project.post("/silences", "{'matchers':{'host':'b'},'duration_ms':30000}")

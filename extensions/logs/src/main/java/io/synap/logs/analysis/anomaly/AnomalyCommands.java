@@ -12,6 +12,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.descriptor.LogFindingDescriptors;
 import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogProjectStore;
@@ -61,7 +63,11 @@ public final class AnomalyCommands {
         }
         boolean isBehind = FilteredLogScan.isBehind(store, request.project());
         FilteredLogScan selection = new FilteredLogScan(store, request.project(), filters);
-        AnomalyDetector anomalies = new AnomalyDetector(selection.patterns(), options);
+        AnomalyDetector anomalies = new AnomalyDetector(
+                selection.patterns(),
+                options,
+                PatternClassifier.of(store, request.project()),
+                new LogSourceNameLookup(store.metadata(), request.project())::of);
         boolean hasReadAll = selection.forEachNewestFirst(anomalies::add, reading);
         AnomalyDetector.Result result = anomalies.result(whole);
         return LogScanExecutor.answer(result, result.limitsReached(), hasReadAll, isBehind);

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 
 /** Reports an incident once, even if several patterns and detectors show it. Stateless. */
 final class AnomalyDeduplicator {
-    private static final int RELATED_MAX = 100;
+    static final int RELATED_MAX = 100;
 
     private record Group(Kind kind, boolean rises, long window) {}
 

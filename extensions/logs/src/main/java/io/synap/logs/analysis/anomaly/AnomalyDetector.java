@@ -1,6 +1,9 @@
 package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.analysis.signal.LoggedException;
+import io.synap.logs.analysis.signal.ServiceNameResolver;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.FilteredLogScan.Progress;
@@ -15,7 +18,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the anomalies among records. It keeps at most about 50 MB, and a few MB for a usual log. The order of the records does not
@@ -49,7 +54,7 @@ public final class AnomalyDetector {
     }
 
     /**
-     * @param findings errors first, and then by score
+     * @param findings those of incidents, each from cause to symptom; then errors; then by score
      * @param total with those beyond the limit
      * @param kinds how many there are of each
      * @param limitsReached what was left out to bound the memory and the time, as sentences
@@ -67,16 +72,39 @@ public final class AnomalyDetector {
             .thenComparingLong(AnomalyFinding::fromMs)
             .thenComparing(AnomalyFinding::toString);
 
+    private static final int SERIES_MAX = 4000;
+    /** The further findings of an incident follow those of the other incidents. */
+    private static final int LEADING_FINDINGS = 8;
+    /** A shorter log has not shown its periodic jobs and rare messages, so a single event in it is not known to be unusual. */
+    private static final long LEARNING_MILLIS = 900_000;
+    /** So many records show the usual values and sessions, however short the log is. */
+    private static final long LEARNING_RECORDS = 50_000;
+
     private final Set<String> limits = new TreeSet<>();
     private final PatternLookup known;
     private final Options options;
     private final TimeBucketCounts counts;
     private final SessionAnomalyDetector sessions;
     private final ValueOutlierDetector values;
+    private final ServiceSignals signals;
+    /** The exceptions of files without times. They are counted, but are no change. */
+    private final ServiceSignals undated = new ServiceSignals(SERIES_MAX / 4, 0, limits);
+
+    private final ServiceNameResolver services;
+    private final PatternClassifier classifier;
     private long records;
 
-    /** @param known tells which patterns are older than the records, and which are ignored */
+    /** With the built-in rules, and the ids of sources as their names. */
     public AnomalyDetector(PatternLookup known, Options options) {
+        this(known, options, PatternClassifier.BUILT_IN, id -> id);
+    }
+
+    /** @param known tells which patterns are older than the records, and which are ignored */
+    public AnomalyDetector(
+            PatternLookup known, Options options, PatternClassifier classifier, UnaryOperator<String> sourceNames) {
+        this.classifier = classifier;
+        services = new ServiceNameResolver(sourceNames);
+        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limits);
         this.known = known;
         this.options = options;
         counts = new TimeBucketCounts(known, limits);
@@ -89,6 +117,10 @@ public final class AnomalyDetector {
             return;
         }
         records++;
+        String service = services.of(record);
+        if (!signals.add(record, service) && LoggedException.of(record.entry()) != null) {
+            undated.add(record, service, record.timeMillis());
+        }
         LogCountSeries pattern = counts.add(record);
         if (pattern != null && options.kinds().contains(Kind.SESSION)) {
             sessions.add(record, pattern);
@@ -108,7 +140,68 @@ public final class AnomalyDetector {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
-        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, limits);
+        long resolution = signals.services.values().stream()
+                .mapToLong(each -> each.resolution.millis())
+                .max()
+                .orElse(1);
+        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, limits);
+        List<AnomalyFinding> wanted = signals.services.isEmpty()
+                ? AnomalyDeduplicator.grouped(ofPatterns(windows, progress), windows.widthMillis())
+                : withIncidents(windows, progress);
+        return new Result(
+                wanted.stream().limit(options.limit()).toList(),
+                wanted.size(),
+                wanted.stream()
+                        .collect(
+                                Collectors.groupingBy(each -> each.kind().text(), TreeMap::new, Collectors.counting())),
+                records,
+                windows.widthMillis(),
+                List.copyOf(limits));
+    }
+
+    private List<AnomalyFinding> withIncidents(AnomalyTimeWindows windows, Progress progress) {
+        ChangeBaseline baseline = new ChangeBaseline(signals, known, classifier, options);
+        List<LogIncident> incidents = new IncidentDetector(baseline)
+                .incidents(progress, limits).stream()
+                        .filter(each -> each.findings().stream().anyMatch(this::isWanted))
+                        .toList();
+        long width = windows.widthMillis();
+        boolean isLearning = baseline.endMillis - baseline.startMillis < LEARNING_MILLIS
+                && options.sensitivity() != AnomalySensitivity.HIGH
+                && options.kinds().size() == Kind.values().length;
+        List<AnomalyFinding> others = ofPatterns(windows, progress).stream()
+                .filter(each -> !isLearning
+                        || (records >= LEARNING_RECORDS && (each.kind() == Kind.VALUE || each.kind() == Kind.SESSION)))
+                .filter(each -> !baseline.isOfRestart(each, width)
+                        && incidents.stream().noneMatch(incident -> incident.explains(each, width)))
+                .toList();
+        return Stream.of(
+                        incidents.stream()
+                                .flatMap(each -> each.findings().stream().limit(LEADING_FINDINGS)),
+                        incidents.stream()
+                                .flatMap(each -> each.findings().stream().skip(LEADING_FINDINGS)),
+                        AnomalyDeduplicator.grouped(others, width).stream())
+                .flatMap(each -> each)
+                .filter(this::isWanted)
+                .toList();
+    }
+
+    /** A duration is a value too. */
+    private boolean isWanted(AnomalyFinding finding) {
+        return options.kinds().contains(finding.kind())
+                || (finding.kind() == Kind.LATENCY && options.kinds().contains(Kind.VALUE));
+    }
+
+    /** The most frequent exceptions. */
+    public List<ExceptionGroup> exceptions(int limit) {
+        return ExceptionGroup.of(
+                Stream.of(signals, undated)
+                        .flatMap(each -> each.services.values().stream())
+                        .toList(),
+                limit);
+    }
+
+    private List<AnomalyFinding> ofPatterns(AnomalyTimeWindows windows, Progress progress) {
         List<AnomalyFinding> all = new ArrayList<>();
         if (options.kinds().contains(Kind.NEW_PATTERN)) {
             all.addAll(NewPatternDetector.findings(counts, known, options, windows.widthMillis()));
@@ -122,7 +215,7 @@ public final class AnomalyDetector {
                 all, slow.stream().filter(each -> each.kind() == Kind.FREQUENCY).toList()));
         all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));
         all.addAll(values.findings());
-        List<AnomalyFinding> single = all.stream()
+        return all.stream()
                 .filter(each -> options.kinds().contains(each.kind())
                         && each.overlaps(options.fromMillis(), options.toMillis()))
                 .filter(each -> each.patternId() == null
@@ -131,15 +224,5 @@ public final class AnomalyDetector {
                                 .orElse(false))
                 .sorted(ORDER)
                 .toList();
-        List<AnomalyFinding> wanted = AnomalyDeduplicator.grouped(single, windows.widthMillis());
-        return new Result(
-                wanted.stream().limit(options.limit()).toList(),
-                wanted.size(),
-                wanted.stream()
-                        .collect(
-                                Collectors.groupingBy(each -> each.kind().text(), TreeMap::new, Collectors.counting())),
-                records,
-                windows.widthMillis(),
-                List.copyOf(limits));
     }
 }

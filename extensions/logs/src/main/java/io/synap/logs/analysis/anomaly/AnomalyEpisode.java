@@ -6,11 +6,14 @@ import java.util.List;
 import java.util.function.IntToDoubleFunction;
 
 /**
- * A run of anomalous windows, with gaps of at most one window. Immutable.
+ * A run of anomalous windows, which ends at two usual ones. Immutable.
  *
  * @param peak the most unusual one
  */
 record AnomalyEpisode(int first, int last, int peak) {
+    /** A window with this score continues an episode, so that a change near the threshold does not split into many. */
+    static final double CONTINUES = 0.5;
+
     /** From so many on, episodes are recurring, such as a job that runs each hour. */
     private static final int HABIT = 5;
     /** An episode must exceed recurring ones at least by this factor. */
@@ -19,13 +22,17 @@ record AnomalyEpisode(int first, int last, int peak) {
     /** @param scores at least 1 for a window that is unusual */
     static List<AnomalyEpisode> of(double[] scores) {
         List<AnomalyEpisode> all = new ArrayList<>();
+        int reach = -1;
         for (int window = 0; window < scores.length; window++) {
             if (scores[window] >= 1) {
-                AnomalyEpisode before = !all.isEmpty() && window - all.getLast().last <= 2
+                AnomalyEpisode before = !all.isEmpty() && window <= reach
                         ? all.removeLast()
                         : new AnomalyEpisode(window, window, window);
                 all.add(new AnomalyEpisode(
                         before.first, window, scores[window] > scores[before.peak] ? window : before.peak));
+            }
+            if (scores[window] >= (window <= reach ? CONTINUES : 1)) {
+                reach = window + 2;
             }
         }
         return all;

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param recordId of an example; for a silence, of a record before it. {@link RecentAnomalyDetector} leaves it null
  * @param level the most severe one of the pattern or the source
  * @param relatedPatternIds up to 100 further patterns that did the same at the same time
+ * @param change null unless it is a part of an incident
  */
 public record AnomalyFinding(
         Kind kind,
@@ -31,7 +32,30 @@ public record AnomalyFinding(
         @Nullable String template,
         @Nullable String source,
         @Nullable String session,
-        List<String> relatedPatternIds) {
+        List<String> relatedPatternIds,
+        @Nullable Change change) {
+    /**
+     * The place of a finding in an incident.
+     *
+     * @param incident its number; 1 is the largest
+     * @param beganMs the start of the incident
+     * @param resolutionMs how exactly the start of the finding is known
+     * @param evidence an excerpt of its first record; for a silence, of the last one or empty
+     * @param precededBy rare records of the service just before it
+     */
+    public record Change(
+            int incident,
+            long beganMs,
+            long resolutionMs,
+            boolean ongoing,
+            String service,
+            @Nullable String route,
+            @Nullable String exception,
+            @Nullable String origin,
+            long records,
+            String evidence,
+            List<String> precededBy) {}
+
     /** An anomaly type. */
     public enum Kind {
         NEW_PATTERN,
@@ -39,12 +63,28 @@ public record AnomalyFinding(
         MIX,
         SESSION,
         VALUE,
-        SILENCE;
+        SILENCE,
+        ERROR_RATE,
+        STATUS,
+        LATENCY;
 
         @JsonValue
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
+    }
+
+    /** Its kind, as a heading. */
+    public String title() {
+        return switch (kind) {
+            case NEW_PATTERN -> "First appearance";
+            case FREQUENCY -> observed > expected ? "More records than usual" : "Fewer records than usual";
+            case SILENCE -> "Silence";
+            case ERROR_RATE -> "More errors";
+            case STATUS -> "Failed requests";
+            case LATENCY -> "Higher latency";
+            case MIX, SESSION, VALUE -> "Unusual " + kind.text();
+        };
     }
 
     boolean isOfError() {
@@ -71,6 +111,7 @@ public record AnomalyFinding(
                 template,
                 source,
                 ofSession,
-                related);
+                related,
+                change);
     }
 }

@@ -29,7 +29,8 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
     private static final double STRAY = 0.01;
 
     /** Covers the records, without those few that are far from all others. There must be one. */
-    static AnomalyTimeWindows of(TimeBucketCounts counts, AnomalyDetector.Options options, Set<String> limits) {
+    static AnomalyTimeWindows of(
+            TimeBucketCounts counts, AnomalyDetector.Options options, long resolutionMillis, Set<String> limits) {
         List<LogCountBucket> cells = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(each -> each.firstMillis))
                 .toList();
@@ -54,7 +55,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         long wanted = options.windowMillis() > 0
                 ? options.windowMillis()
                 : Math.max(Math.min(judged / COUNT_WANTED, 3_600_000), (end - first) / (COUNT_MAX - 2));
-        long least = Math.max(wanted, counts.stepMillis);
+        long least = Math.max(Math.max(wanted, resolutionMillis), counts.stepMillis);
         long width =
                 WIDTHS_MILLIS.stream().filter(each -> each >= least).findFirst().orElse(DAY_MILLIS);
         long last = Math.floorDiv(end - 1, width);

@@ -14,7 +14,11 @@ final class LogCountBucket {
     private int index;
 
     void add(Found record) {
-        add(1, record.timeMillis(), record.timeMillis(), record.batch(), record.index());
+        add(record, record.timeMillis());
+    }
+
+    void add(Found record, long millis) {
+        add(1, millis, millis, record.batch(), record.index());
     }
 
     LogCountBucket addAll(LogCountBucket other) {

@@ -5,12 +5,15 @@ import io.synap.logs.parse.LogEntryLevel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one pattern, one source or a whole project over time. Confined to one thread. */
 final class LogCountSeries {
     /** The numbers of a finding. */
     record Measure(double score, double observed, double expected, double threshold) {}
+
+    private static final Pattern FILE_ID = Pattern.compile("file-[0-9a-f]{16}");
 
     /** Empty for a project. */
     final String id;
@@ -42,7 +45,11 @@ final class LogCountSeries {
 
     /** A file ends without falling silent. */
     boolean isFile() {
-        return !isPattern() && id.matches("file-[0-9a-f]{16}");
+        return !isPattern() && isFile(id);
+    }
+
+    static boolean isFile(String source) {
+        return FILE_ID.matcher(source).matches();
     }
 
     String noun() {
@@ -67,6 +74,7 @@ final class LogCountSeries {
                 template,
                 origin == null || origin.id.isEmpty() ? null : origin.id,
                 null,
-                List.of());
+                List.of(),
+                null);
     }
 }

@@ -132,7 +132,10 @@ final class RateAnomalyDetector {
                     && cells[window - 1].count > 0
                     && cells[window + 1].count > 0;
             double score = sign * baseline.deviations(count, baseline.expected[window]) / deviations;
-            if (score >= 1 && count > 0 && (sign > 0 || canDrop) && !isSeasonal(baseline, window, sign)) {
+            if (score >= AnomalyEpisode.CONTINUES
+                    && count > 0
+                    && (sign > 0 || canDrop)
+                    && !isSeasonal(baseline, window, sign)) {
                 scores[window] = score;
             }
         }

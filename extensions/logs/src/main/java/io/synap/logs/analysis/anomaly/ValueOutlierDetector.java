@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds unusual values of the variables and attributes of patterns: numbers far above the others, slow times, and a rare value where there are
+ * Finds unusual values of the variables and attributes of patterns: numbers far above the others, and a rare value where there are
  * only a few different ones. Confined to one thread.
  */
 final class ValueOutlierDetector {
@@ -26,8 +26,7 @@ final class ValueOutlierDetector {
     private static final int CELLS_MAX = 60_000;
     private static final int PER_RECORD_MAX = 16;
     private static final int TEXTS_MAX = 8;
-    private static final int DURATIONS_MAX = 100;
-    private static final Pattern DURATION = Pattern.compile("(?i:duration|latency|elapsed|[_.]ms$|_time$)|Ms$");
+
     static final int VALUES_MIN = 30;
     /** An outlier is at least so many times the large ones among the usual values. */
     private static final double FACTOR_MIN = 3;
@@ -69,17 +68,12 @@ final class ValueOutlierDetector {
         Map<String, Seen> texts = new HashMap<>();
 
         String unit = "";
-
-        /** Null unless it is a duration. */
-        @Nullable
-        SlowdownDetector slowdowns;
     }
 
     private final Map<Key, Variable> variables = new HashMap<>();
     private final AnomalyDetector.Options options;
     private final Set<String> limits;
     private int cells;
-    private int durations;
 
     ValueOutlierDetector(AnomalyDetector.Options options, Set<String> limits) {
         this.options = options;
@@ -127,7 +121,6 @@ final class ValueOutlierDetector {
             variable = new Variable();
             variables.put(key, variable);
             cells += 3;
-            variable.slowdowns = slowdowns(key, value);
         }
         variable.all.add(record);
         if (variable.texts != null) {
@@ -142,25 +135,7 @@ final class ValueOutlierDetector {
             Seen seen = count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / BUCKET), record);
             seen.max = Math.max(seen.max, number.amount());
             variable.unit = number.unit().isEmpty() ? variable.unit : " " + number.unit();
-            if (variable.slowdowns != null) {
-                variable.slowdowns.add(record, number.amount());
-            }
         }
-    }
-
-    private @Nullable SlowdownDetector slowdowns(Key key, String value) {
-        NumericVariableValue number = NumericVariableValue.of(value);
-        if (number == null
-                || !(number.unit().equals("ms")
-                        || DURATION.matcher(key.attribute()).find())) {
-            return null;
-        }
-        if (durations == DURATIONS_MAX) {
-            limits.add("Only " + DURATIONS_MAX + " durations were examined for times in which they were slow.");
-            return null;
-        }
-        durations++;
-        return new SlowdownDetector(options);
     }
 
     private <K> Seen count(Map<K, Seen> all, K key, Found record) {
@@ -182,11 +157,7 @@ final class ValueOutlierDetector {
         List<AnomalyFinding> found = new ArrayList<>();
         variables.forEach((key, variable) -> {
             AnomalyFinding large = large(key, variable, options.sensitivity().logOdds((double) tests));
-            if (variable.slowdowns != null) {
-                variable.slowdowns.findings(key.pattern(), key.name(), variable.unit, durations).stream()
-                        .filter(each -> large == null || !large.overlaps(each.fromMs(), each.toMs()))
-                        .forEach(found::add);
-            }
+
             if (large != null) {
                 found.add(large);
             } else if (variable.texts != null) {

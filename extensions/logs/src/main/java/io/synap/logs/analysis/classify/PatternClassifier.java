@@ -33,6 +33,9 @@ public final class PatternClassifier {
     private static final int EVIDENCE_MAX = 8;
     private static final int MATCHED_CHARS_MAX = 200;
 
+    /** Without the rules and corrections of a project. */
+    public static final PatternClassifier BUILT_IN = new PatternClassifier(List.of(), List.of());
+
     private final ClassificationRuleSet rules;
     private final ClassificationCorrectionIndex corrections;
 

@@ -3,6 +3,7 @@ package io.synap.logs.analysis.correlation;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
 import io.synap.logs.analysis.anomaly.AnomalyTextFormat;
 import io.synap.logs.analysis.correlation.CorrelationFinding.Subject;
+import io.synap.logs.analysis.signal.TimestampResolution;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.parse.LogEntryLevel;
@@ -76,6 +77,7 @@ public final class CorrelationDetector {
     private static final class Tally {
         final Key key;
         final TimestampBuffer moments = new TimestampBuffer();
+        final TimestampResolution resolution = new TimestampResolution();
         LogEntryLevel level = LogEntryLevel.UNKNOWN;
         long records;
         /** Null if the records have several. */
@@ -127,6 +129,7 @@ public final class CorrelationDetector {
         tally.source = tally.records++ == 0 || record.source().equals(tally.source) ? record.source() : null;
         LogEntryLevel level = record.entry().level();
         tally.level = level.compareTo(tally.level) > 0 ? level : tally.level;
+        tally.resolution.add(record.timeMillis());
         places += tally.moments.add(record.timeMillis());
         while (places > PLACES_MAX) {
             TimestampBuffer largest = tallies.values().stream()
@@ -216,8 +219,10 @@ public final class CorrelationDetector {
                 }
                 Tally one = all.get(i);
                 Tally other = all.get(j);
-                CorrelationFinding found = i != j && isWanted(one, other)
-                        ? pairs.test(party(one), tracks.get(i), party(other), tracks.get(j))
+                // Equal timestamps do not show that two records were closer than their unit.
+                long unit = Math.max(one.resolution.millis(), other.resolution.millis());
+                CorrelationFinding found = i != j && lagMillis >= unit && isWanted(one, other)
+                        ? pairs.test(party(one), tracks.get(i), party(other), tracks.get(j), unit)
                         : null;
                 if (found != null) {
                     best.merge(

@@ -19,13 +19,17 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     private static final double LEADS = 0.75;
 
     @Nullable
-    CorrelationFinding test(Subject first, OccurrenceTimeline one, Subject second, OccurrenceTimeline other) {
+    CorrelationFinding test(
+            Subject first, OccurrenceTimeline one, Subject second, OccurrenceTimeline other, long resolutionMillis) {
         if (one.onsets.length < supportMin || other.times.length < supportMin || !isPromising(one, other)) {
             return null;
         }
         long[] onsets = one.onsets(other.sinceMillis, Integer.MAX_VALUE);
         long[] followed = followed(onsets, other);
-        double around = expected(onsets, other);
+        // A range of whole timestamps includes both its ends, so chance has one more unit.
+        double widened = (double) (other.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
+                / (double) other.lagMillis;
+        double around = widened * expected(onsets, other);
         // A burst of the second after several episodes of the first is one case.
         long cases = Arrays.stream(followed)
                 .map(each -> each + other.delay(each))
@@ -57,8 +61,9 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 .filter(each -> other.delay(each) < other.age(each))
                 .count();
         // Some of the earlier ones are there by chance.
-        boolean leads =
-                lag > 0 && (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
+        boolean leads = lag >= resolutionMillis
+                && (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
+        lag = lag < resolutionMillis ? 0 : Math.round((double) lag / (double) resolutionMillis) * resolutionMillis;
         return new CorrelationFinding(
                 first,
                 second,
@@ -75,7 +80,8 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 followed.length + " of " + onsets.length
                         + " episodes of the first were followed by the second within "
                         + AnomalyTextFormat.duration((double) other.lagMillis) + ", typically after "
-                        + AnomalyTextFormat.duration((double) lag)
+                        + (lag == 0 ? "less than " : "")
+                        + AnomalyTextFormat.duration((double) Math.max(lag, resolutionMillis))
                         + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected)
                         + ".");
     }

@@ -1,5 +1,6 @@
 package io.synap.logs.analysis.duration;
 
+import io.synap.logs.analysis.signal.DurationExtractor;
 import io.synap.logs.descriptor.LogFindingDescriptors;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;

@@ -1,6 +1,7 @@
 package io.synap.logs.analysis.report;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding;
+import io.synap.logs.analysis.anomaly.ExceptionGroup;
 import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.classify.LogErrorSeverity;
 import io.synap.logs.analysis.classify.PatternClassification;
@@ -16,6 +17,7 @@ public record AnalysisReport(
         Quality quality,
         List<TopPattern> patterns,
         List<AnomalyFinding> anomalies,
+        List<ExceptionGroup> exceptions,
         List<CorrelationFinding> correlations,
         List<BottleneckDetector.Bottleneck> bottlenecks,
         List<Step> timeline) {
@@ -62,7 +64,10 @@ public record AnalysisReport(
         }
     }
 
-    /** @param level the most severe one of its records */
+    /**
+     * @param level the most severe one of its records
+     * @param problemCount how many of its records report a problem; null if that is not known
+     */
     public record TopPattern(
             String patternId,
             String template,
@@ -74,7 +79,13 @@ public record AnalysisReport(
             LogErrorCategory category,
             LogErrorSeverity severity,
             double confidence,
-            List<PatternClassification.Evidence> evidence) {}
+            List<PatternClassification.Evidence> evidence,
+            @Nullable Long problemCount) {
+        /** The records that report a problem, or else all. */
+        public long problems() {
+            return problemCount == null ? count : problemCount;
+        }
+    }
 
     public record Step(long startMs, long widthMs, long count, long errors) {}
 }

@@ -8,6 +8,7 @@ import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
 import io.synap.logs.analysis.correlation.CorrelationDetector;
 import io.synap.logs.analysis.duration.BottleneckDetector;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.query.records.FilteredLogScan.Progress;
@@ -16,6 +17,7 @@ import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +39,8 @@ final class AnalysisReportBuilder {
     /** By the present id of their pattern. */
     private final Map<String, List<String>> correctedIds;
 
-    private final Map<String, PatternClassification> classified = new HashMap<>();
     private final List<String> warnings = new ArrayList<>();
+    private final Map<LogRecordCounter.Variant, PatternClassification> classified = new HashMap<>();
     private final LogRecordCounter tally = new LogRecordCounter();
     private final BottleneckDetector bottlenecks;
     private final AnomalyDetector anomalies;
@@ -51,7 +53,11 @@ final class AnalysisReportBuilder {
         bottlenecks = new BottleneckDetector(known);
         correlations = new CorrelationDetector(known, CorrelationDetector.Options.ERRORS);
         ZoneId zone = ZoneId.of(store.metadata().project(project).timeZone());
-        anomalies = new AnomalyDetector(known, AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone));
+        anomalies = new AnomalyDetector(
+                known,
+                AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone),
+                classifier,
+                new LogSourceNameLookup(store.metadata(), project)::of);
     }
 
     void add(Found record) {
@@ -84,9 +90,12 @@ final class AnalysisReportBuilder {
         Map<String, Long> classes = new TreeMap<>();
         double confident = 0;
         for (LogRecordCounter.Counted each : patterns) {
-            if (classOf(each).reportsError()) {
-                classes.merge(classOf(each).category().text(), each.count, Long::sum);
-                confident += classOf(each).confidence() * (double) each.count;
+            for (LogRecordCounter.Variant variant : each.variants.values()) {
+                PatternClassification found = classOf(each, variant);
+                if (found.reportsError()) {
+                    classes.merge(found.category().text(), variant.count, Long::sum);
+                    confident += found.confidence() * (double) variant.count;
+                }
             }
         }
         double reporting = classes.values().stream().mapToLong(count -> count).sum();
@@ -110,6 +119,7 @@ final class AnalysisReportBuilder {
                         tally.accuracy(), completion, classes.isEmpty() ? null : confident / reporting),
                 top(patterns),
                 unusual.findings().stream().limit(TOP_FINDINGS).toList(),
+                anomalies.exceptions(TOP_FINDINGS),
                 linked.correlations().stream().limit(TOP_FINDINGS).toList(),
                 durations.bottlenecks().stream().limit(TOP_FINDINGS).toList(),
                 tally.timeline());
@@ -117,10 +127,21 @@ final class AnalysisReportBuilder {
     }
 
     private PatternClassification classOf(LogRecordCounter.Counted pattern) {
-        return classified.computeIfAbsent(pattern.id, id -> {
-            List<String> ids = new ArrayList<>(List.of(id));
-            ids.addAll(correctedIds.getOrDefault(id, List.of()));
-            return classifier.classify(ids, pattern.template, pattern.level.text(), pattern.example);
+        return classOf(pattern, pattern.main());
+    }
+
+    private long problems(LogRecordCounter.Counted pattern) {
+        return pattern.variants.values().stream()
+                .filter(each -> classOf(pattern, each).reportsError())
+                .mapToLong(each -> each.count)
+                .sum();
+    }
+
+    private PatternClassification classOf(LogRecordCounter.Counted pattern, LogRecordCounter.Variant variant) {
+        return classified.computeIfAbsent(variant, _ -> {
+            List<String> ids = new ArrayList<>(List.of(pattern.id));
+            ids.addAll(correctedIds.getOrDefault(pattern.id, List.of()));
+            return classifier.classify(ids, pattern.template, variant.level.text(), variant.example);
         });
     }
 
@@ -143,8 +164,10 @@ final class AnalysisReportBuilder {
                 .filter(each ->
                         !known.find(each.id).map(PatternSummary::ignored).orElse(false))
                 .toList();
-        List<LogRecordCounter.Counted> errors =
-                shown.stream().filter(each -> classOf(each).reportsError()).toList();
+        List<LogRecordCounter.Counted> errors = shown.stream()
+                .filter(each -> classOf(each).reportsError())
+                .sorted(Comparator.comparingLong(each -> -problems(each)))
+                .toList();
         Stream<LogRecordCounter.Counted> critical =
                 errors.stream().filter(each -> classOf(each).severity() == LogErrorSeverity.CRITICAL);
         return Stream.of(shown.stream(), errors.stream(), critical)
@@ -157,11 +180,12 @@ final class AnalysisReportBuilder {
                         each.level.text(),
                         each.firstMillis,
                         each.lastMillis,
-                        TextTruncation.cut(each.example, LogRecordCounter.TEXT_CHARS_MAX),
+                        TextTruncation.cut(each.main().example, LogRecordCounter.TEXT_CHARS_MAX),
                         classOf(each).category(),
                         classOf(each).severity(),
                         classOf(each).confidence(),
-                        classOf(each).evidence()))
+                        classOf(each).evidence(),
+                        problems(each)))
                 .toList();
     }
 

@@ -29,6 +29,9 @@ import java.util.TreeSet;
  * @param filters on the records, ordered by name
  */
 record LogAnalysisScope(String file, String room, ObjectNode filters) {
+    /** A result of other detectors is not reused. */
+    private static final int DETECTOR_VERSION = 2;
+
     private static final int BYTES_MAX = 4096;
     private static final Set<String> NO_FILTERS = Set.of("project", "file", "room", "name", "refresh", "wait");
 
@@ -82,8 +85,10 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
      */
     String fingerprint(LogProjectStore store, LogProjectRooms rooms, long inputEnd) {
         RoomInfo read = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();
-        List<Object> parts = new ArrayList<>(
-                List.of(this, store.metadata().project(rooms.project()).timeZone()));
+        List<Object> parts = new ArrayList<>(List.of(
+                this,
+                DETECTOR_VERSION,
+                store.metadata().project(rooms.project()).timeZone()));
         rooms.classes().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
         if (!room.isEmpty()) {
             parts.add(List.of(version(read), ProjectLogFormats.of(store.metadata(), rooms.project())));

@@ -1,5 +1,7 @@
 package io.synap.logs.analysis.report;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
@@ -21,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -32,6 +35,10 @@ import java.util.zip.InflaterInputStream;
  * on the heap. Its methods wait for the server. Thread-safe.
  */
 final class LogAnalysisStore {
+    private static final String EXACT_KIND = "exact_kind";
+    private static final Map<String, String> RELEASED_KINDS =
+            Map.of("error_rate", "frequency", "status", "frequency", "latency", "value");
+
     /** A repeated request is looked for among so many latest analyses. */
     private static final int RECENT_MAX = 1000;
 
@@ -209,7 +216,7 @@ final class LogAnalysisStore {
 
     /** Stores the result within a {@link #change}. It replaces that of an attempt that was interrupted. */
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
-        byte[] report = deflated(result.report());
+        byte[] report = deflated(storedForm(result.report()));
         byte[] inventory = deflated(result.inventory());
         long offset = results.publishAll(List.of(
                         NewEvent.of(report).key(id), NewEvent.of(inventory).key(id + "/inventory")))
@@ -226,8 +233,27 @@ final class LogAnalysisStore {
                 result.report().quality().score());
     }
 
+    /** An older member refuses a kind that it does not know, but ignores a further field. */
+    private static ObjectNode storedForm(AnalysisReport report) {
+        ObjectNode json = SnakeCaseJson.object(report);
+        for (JsonNode each : json.path("anomalies")) {
+            String kind = each.path("kind").asText();
+            if (RELEASED_KINDS.containsKey(kind)) {
+                ((ObjectNode) each).put("kind", RELEASED_KINDS.get(kind)).put(EXACT_KIND, kind);
+            }
+        }
+        return json;
+    }
+
     <T> T report(AnalysisMetadata.Outcome outcome, Class<T> form) {
-        return inflated(outcome.offset(), form);
+        ObjectNode json = inflated(outcome.offset(), ObjectNode.class);
+        for (JsonNode each : json.path("anomalies")) {
+            if (each instanceof ObjectNode finding && finding.has(EXACT_KIND)) {
+                finding.set("kind", finding.remove(EXACT_KIND));
+            }
+        }
+        json.putIfAbsent("exceptions", json.arrayNode());
+        return SnakeCaseJson.MAPPER.convertValue(json, form);
     }
 
     AnalysisComparisonInput inventory(AnalysisMetadata.Outcome outcome) {

@@ -2,11 +2,13 @@ package io.synap.logs.analysis.report;
 
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.duration.TimeBucketSums;
+import io.synap.logs.analysis.signal.LoggedException;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -25,12 +27,33 @@ final class LogRecordCounter {
     /** As much as the rules for classes read. */
     private static final int EXAMPLE_CHARS_MAX = 1000;
 
+    /** Beyond so many in all, the records of a pattern are told apart only by their level. */
+    private static final int VARIANTS_MAX = 2000;
+
+    /** The records of a pattern that have the same level and exception, and so the same class. */
+    static final class Variant {
+        final LogEntryLevel level;
+        final String example;
+        long count;
+
+        private Variant(ParsedLogEntry entry, @Nullable LoggedException exception) {
+            level = entry.level();
+            // The end of a long stack trace says more than its start.
+            example = TextTruncation.cut(
+                    exception == null
+                                    || TextTruncation.cut(entry.body(), TEXT_CHARS_MAX)
+                                            .contains(exception.headline())
+                            ? entry.body()
+                            : LoggedException.excerpt(entry, exception),
+                    EXAMPLE_CHARS_MAX);
+        }
+    }
+
     /** The records of one pattern. */
     static final class Counted {
         final String id;
         String template = "";
-        /** The first record with the most severe level. */
-        String example = "";
+        final Map<String, Variant> variants = new LinkedHashMap<>(2);
 
         LogEntryLevel level = LogEntryLevel.UNKNOWN;
         long count;
@@ -41,11 +64,17 @@ final class LogRecordCounter {
             this.id = id;
         }
 
+        /** The most frequent one of the most severe level. */
+        Variant main() {
+            return Collections.max(
+                    variants.values(),
+                    Comparator.comparing((Variant each) -> each.level).thenComparingLong(each -> each.count));
+        }
+
         private void add(Found record) {
             if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
                 level = record.entry().level();
                 template = TextTruncation.cut(record.stored().template(), TEXT_CHARS_MAX);
-                example = TextTruncation.cut(record.entry().body(), EXAMPLE_CHARS_MAX);
             }
             firstMillis = Math.min(firstMillis, record.timeMillis());
             lastMillis = Math.max(lastMillis, record.timeMillis());
@@ -65,6 +94,7 @@ final class LogRecordCounter {
     private final TimeBucketSums steps = new TimeBucketSums();
     private long parsed;
     private long mined;
+    private int exceptionVariants;
 
     void add(Found record) {
         ParsedLogEntry entry = record.entry();
@@ -83,10 +113,27 @@ final class LogRecordCounter {
         }
         mined++;
         if (counts(record.patternId())) {
-            patterns.computeIfAbsent(record.patternId(), Counted::new).add(record);
+            Counted pattern = patterns.computeIfAbsent(record.patternId(), Counted::new);
+            pattern.add(record);
+            variant(pattern, entry).count++;
         } else {
             uncounted++;
         }
+    }
+
+    private Variant variant(Counted pattern, ParsedLogEntry entry) {
+        LoggedException exception = LoggedException.of(entry);
+        String key = entry.level().text();
+        if (exception != null) {
+            String exact = key + " " + exception.type() + " " + exception.wording();
+            if (pattern.variants.containsKey(exact)) {
+                key = exact;
+            } else if (exceptionVariants < VARIANTS_MAX) {
+                exceptionVariants++;
+                key = exact;
+            }
+        }
+        return pattern.variants.computeIfAbsent(key, _ -> new Variant(entry, exception));
     }
 
     boolean counts(String patternId) {

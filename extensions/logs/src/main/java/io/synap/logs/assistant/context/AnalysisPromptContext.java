@@ -6,6 +6,7 @@ import io.synap.extension.redaction.TextRedactor;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.extension.tokenbudget.TokenBudget;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.analysis.classify.LogErrorCategory;
 import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
@@ -46,14 +47,17 @@ public final class AnalysisPromptContext {
                     + " levels=report/summary/levels classes=report/summary/classes",
             "quality=report/quality");
     private static final PromptFieldSelector PROBLEM = new PromptFieldSelector(
-            "pattern_id severity category count template", "first@first_ms last@last_ms example", "level confidence");
+            "pattern_id severity category count template",
+            "problem_count first@first_ms last@last_ms example",
+            "level confidence");
     private static final PromptFieldSelector PATTERN =
             new PromptFieldSelector("pattern_id count template", "level", "first@first_ms last@last_ms example");
     private static final PromptFieldSelector FURTHER =
             new PromptFieldSelector("pattern_id=id count category template", "", "");
     private static final PromptFieldSelector ANOMALY = new PromptFieldSelector(
-            "kind from@from_ms pattern_id source template",
-            "to@to_ms explanation",
+            "kind from@from_ms pattern_id source template ",
+            "to@to_ms explanation service=change/service exception=change/exception incident=change/incident"
+                    + " origin=change/origin evidence=change/evidence",
             "score record_id related_pattern_ids");
     private static final PromptFieldSelector BOTTLENECK = new PromptFieldSelector(
             "template p95_ms trend=trend/direction",
@@ -63,7 +67,7 @@ public final class AnalysisPromptContext {
 
     private static final Comparator<AnalysisReport.TopPattern> WORST_FIRST = Comparator.comparing(
                     AnalysisReport.TopPattern::severity)
-            .thenComparingLong(AnalysisReport.TopPattern::count)
+            .thenComparingLong(AnalysisReport.TopPattern::problems)
             .reversed();
 
     private final LogProjectStore store;
@@ -125,6 +129,7 @@ public final class AnalysisPromptContext {
         if (!report.summary().limitsReached().isEmpty()) {
             json.put("limits_reached", String.join(" ", report.summary().limitsReached()));
         }
+
         json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redaction));
         json.set("anomalies", ANOMALY.ofAll(report.anomalies(), tier, redaction));
         json.set("correlations", PromptFieldSelector.CORRELATION.ofAll(report.correlations(), tier, redaction));
@@ -156,6 +161,14 @@ public final class AnalysisPromptContext {
     private static List<AnalysisReport.TopPattern> others(List<AnalysisReport.TopPattern> patterns) {
         return patterns.stream()
                 .filter(each -> each.category() == LogErrorCategory.NONE)
+                .toList();
+    }
+
+    /** The findings of the largest incident, the probable cause first. They are not redacted. */
+    public List<AnomalyFinding> incident() {
+        return analysis().stream()
+                .flatMap(each -> each.report().anomalies().stream())
+                .filter(each -> each.change() != null && each.change().incident() == 1)
                 .toList();
     }
 
@@ -236,6 +249,7 @@ public final class AnalysisPromptContext {
                 found.category(),
                 found.severity(),
                 found.confidence(),
-                found.evidence());
+                found.evidence(),
+                null);
     }
 }

@@ -36,6 +36,7 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
         // A template or a message can lack the name that marks a secret.
         redaction.learn(row.path("example").asText());
         redaction.learn(row.path("body").asText());
+        redaction.learn(row.at("/change/evidence").asText());
         redaction.learn(row.path("attributes").toString());
         ObjectNode shown = SnakeCaseJson.object();
         String fields = minimal + " " + (tier == OutputDetailLevel.MINIMAL ? "" : standard) + " "

@@ -196,6 +196,12 @@ class AnomalyDetectorTest {
     }
 
     @Test
+    void aRiseThatHoversAtTheThresholdIsOneEpisode() {
+        assertThat(AnomalyEpisode.of(new double[] {0.8, 1, 0.8, 0.7, 0.9, 1.2, 0.8, 0, 0, 1}))
+                .containsExactly(new AnomalyEpisode(1, 5, 5), new AnomalyEpisode(9, 9, 9));
+    }
+
+    @Test
     void aDropIsFound() {
         log.stream("step", 0, 6 * HOUR, 6000, time -> time / (10 * MINUTE) == 20 ? 0.1 : 1);
 
@@ -323,12 +329,12 @@ class AnomalyDetectorTest {
             log.add(time, "took <*>", Math.round(time / (15 * MINUTE) == 50 ? 10 * millis : millis) + " ms");
         });
 
-        AnomalyFinding finding = theOnly(Kind.VALUE, 755 * MINUTE);
+        AnomalyFinding finding = theOnly(Kind.LATENCY, 755 * MINUTE);
         assertThat(finding.toMs() - finding.fromMs()).isBetween(10 * MINUTE, 25 * MINUTE);
         assertThat(finding.observed()).isBetween(200.0, 450.0);
         assertThat(findings(750 * MINUTE, 765 * MINUTE))
                 .extracting(AnomalyFinding::kind)
-                .containsExactly(Kind.VALUE);
+                .containsExactly(Kind.LATENCY);
     }
 
     @Test

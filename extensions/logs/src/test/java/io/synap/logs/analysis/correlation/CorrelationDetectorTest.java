@@ -61,6 +61,18 @@ class CorrelationDetectorTest {
     }
 
     @Test
+    void wholeSecondsGiveNoFinerLag() {
+        log.at(0, DAY, 5, time -> 1, time -> {
+            log.add(time / 1000 * 1000, "proxy");
+            log.add(time, "failed");
+        });
+        CorrelationFinding pair = theOnly();
+        assertThat(pair.withinMs()).isGreaterThanOrEqualTo(1000);
+        assertThat(pair.direction()).isEqualTo("unclear");
+        assertThat(pair.explanation()).contains("less than 1 s");
+    }
+
+    @Test
     void independentStreamsGiveNoPair() {
         assertNoPair(1);
     }

@@ -3,6 +3,7 @@ package io.synap.logs.analysis.duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.synap.logs.analysis.signal.DurationExtractor;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;

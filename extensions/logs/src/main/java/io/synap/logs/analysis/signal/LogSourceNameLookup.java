@@ -1,4 +1,4 @@
-package io.synap.logs.export;
+package io.synap.logs.analysis.signal;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
@@ -8,22 +8,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The names of the files and sources of a project. Immutable. */
-final class LogSourceNameLookup {
+public final class LogSourceNameLookup {
     private final Map<String, String> byId = new HashMap<>();
 
-    LogSourceNameLookup(ProjectMetadataStore metadata, String project) {
+    public LogSourceNameLookup(ProjectMetadataStore metadata, String project) {
         metadata.list(LogSourceDefinition.KIND, project).forEach(source -> byId.put(source.id(), source.name()));
         metadata.list(UploadedFileMetadata.KIND, project).forEach(file -> byId.put(file.id(), file.name()));
         byId.values().removeIf(String::isEmpty);
     }
 
     /** The id itself if it has no name. */
-    String of(String id) {
+    public String of(String id) {
         return byId.getOrDefault(id, id);
     }
 
     /** Adds {@code source_name} to what has a {@code source}. */
-    ObjectNode addTo(ObjectNode row) {
+    public ObjectNode addTo(ObjectNode row) {
         return row.put(
                 "source_name", row.hasNonNull("source") ? of(row.get("source").asText()) : null);
     }

@@ -1,4 +1,4 @@
-package io.synap.logs.analysis.duration;
+package io.synap.logs.analysis.signal;
 
 import io.synap.logs.parse.ParsedLogEntry;
 import java.util.HashMap;
@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Extracts the durations from an entry. It never guesses a unit. Confined to one thread. */
-final class DurationExtractor {
+public final class DurationExtractor {
     /** 30 days. A greater value is a point in time, such as {@code created_ms}. */
-    static final double MILLIS_MAX = 30 * 86_400_000.0;
+    public static final double MILLIS_MAX = 30 * 86_400_000.0;
 
     private static final int PER_ENTRY_MAX = 8;
     private static final int CHARS_MAX = 4096;
@@ -23,7 +23,8 @@ final class DurationExtractor {
     private static final Map<String, Double> UNITS = units();
 
     /** The variables of nginx, which are seconds. */
-    private static final Pattern OF_NGINX = Pattern.compile("request_time|upstream_(response|connect|header)_time");
+    private static final Pattern OF_NGINX =
+            Pattern.compile("u?rt|request_time|upstream_(response|connect|header)_time");
 
     private static final Pattern WORD_START = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|[-.]");
 
@@ -53,7 +54,7 @@ final class DurationExtractor {
     }
 
     /** Milliseconds by the name of the attribute or key; {@code message}, {@code message 2} and so on for those without. */
-    Map<String, Double> of(ParsedLogEntry entry) {
+    public Map<String, Double> of(ParsedLogEntry entry) {
         Map<String, Double> found = new LinkedHashMap<>();
         inMessage(entry.message(), found);
         entry.fields().forEach((key, text) -> {
@@ -122,7 +123,10 @@ final class DurationExtractor {
             String last = words.substring(words.lastIndexOf('_') + 1);
             // The names size_min and box_h are more common than such durations.
             boolean isUnit = last.length() < words.length() && !last.equals("min") && !last.equals("h");
-            double unit = OF_NGINX.matcher(words).matches() ? 1e3 : isUnit ? UNITS.getOrDefault(last, 0.0) : 0;
+            // The responseTime of pino-http and Fastify is in milliseconds.
+            double unit = key.equals("responseTime")
+                    ? 1
+                    : OF_NGINX.matcher(words).matches() ? 1e3 : isUnit ? UNITS.getOrDefault(last, 0.0) : 0;
             return new Name(!NOT_SPENT.matcher(words).find(), unit);
         });
     }

@@ -1,0 +1,160 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.classify.LogErrorSeverity;
+import io.synap.logs.analysis.classify.PatternClassification;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.analysis.signal.LoggedException;
+import io.synap.logs.parse.LogEntryLevel;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** What a change says about the cause of an incident. A failure that names its reason outranks one that only reports another's. */
+enum CausalRole {
+    /** A full disk, no memory, a crash. */
+    FATAL_FAULT(6),
+    STOP(5),
+    KILL(5),
+    /** A classification rule names its cause. */
+    NAMED_FAULT(5),
+    /** A slow query or a lock wait. It exhausts pools and causes timeouts. */
+    SLOW_OPERATION(4.6),
+    EXHAUSTION(4.2),
+    ERROR(4),
+    /** A supervisor reports an exit code. The program itself can tell why. */
+    FAILED_EXIT(3.5),
+    /** A deployment, or a change of settings or of a schema. */
+    RECONFIGURATION(3.4),
+    WARNING(3.2),
+    START(2.4),
+    /** A client has left, or has asked for something that does not exist. */
+    CLIENT_ERROR(3),
+    /** A call to another service has failed. */
+    FAILED_CALL(3),
+    SILENT_SERVICE(2.6),
+    LATENCY(2.2),
+    /** A proxy or a request log passes on a failure. */
+    RELAYED_FAILURE(2),
+    MISSING_MESSAGE(1.6),
+    FAILED_REQUESTS(1.5),
+    /** It reports no failure of the service. */
+    ROUTINE(2.4);
+
+    private static final Pattern STOPS = words(
+            "shut(?:ting)? ?down|sig(?:term|int|quit)|signal:? (?:term|15)|stopping|stopped|exiting|exited|bye|draining"
+                    + "|terminating|restarting");
+    private static final Pattern STARTS = words(
+            "listening|ready to (?:accept|handle)|ready for connections|booting|spawned|serving (?:on|at|http)|running"
+                    + " on|start(?:ing|ed)"
+                    + " (?:up|on|release|server|service|version|v?\\d+\\.\\d)|(?:server|service|worker|application|is)"
+                    + " start(?:ing|ed)|(?:started|ready|up) .{0,40}on port|startup complete|resuming normal");
+    private static final Pattern KILLS = words("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
+    /** 130 and 143 follow SIGINT and SIGTERM. */
+    private static final Pattern EXITS = words("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
+
+    private static final Pattern CHANGES = words(
+            "deploy\\w*|release|version|migrat\\w+|reload\\w*|sighup|config\\w*|changed|flag|alter|drop|revoke|rotated|paus\\w+|disabled|enabled");
+    private static final Pattern SLOW =
+            words("slow ?(?:query|sql|statement|log|command)|still waiting|lock wait|lock timeout|statement"
+                    + " timeout|query_time|duration(?=: .* (?:statement|execute))");
+    private static final Pattern POOL = words("pool\\w*|\\w+pool(?:timeout|error|exhausted)\\w*");
+    private static final Pattern PROXY =
+            words("upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
+                    + " (?:request|response)");
+    private static final Pattern CALL = words("\\w*time(?:d ?)?out\\w*|fetch"
+            + " failed|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
+            + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
+    private static final Pattern HARMLESS = words("deprecat\\w+");
+    private static final Set<String> CALL_RULES = Set.of("unreachable", "connection", "gateway");
+    private static final Set<String> CLIENT_RULES = Set.of("unknown-page", "scan", "client-left", "client-connection");
+    private static final double CAUSE_WEIGHT = 5.5;
+
+    final double weight;
+
+    CausalRole(double weight) {
+        this.weight = weight;
+    }
+
+    private static Pattern words(String alternatives) {
+        return Pattern.compile("(?i)\\b(?:" + alternatives + ")\\b");
+    }
+
+    boolean isFailure() {
+        return this != ROUTINE && this != STOP && this != START && this != RECONFIGURATION && this != CLIENT_ERROR;
+    }
+
+    boolean isCrash() {
+        return this == FATAL_FAULT || this == KILL || this == FAILED_EXIT;
+    }
+
+    static CausalRole of(SignalSeries message, PatternClassifier classifier) {
+        LoggedException exception = message.exception;
+        String text = message.message + (exception == null ? "" : " " + exception.headline());
+        boolean isError = message.level.compareTo(LogEntryLevel.ERROR) >= 0;
+        // Many programs report failures at the level info, so there the words decide.
+        LogEntryLevel level = message.level == LogEntryLevel.INFO ? LogEntryLevel.UNKNOWN : message.level;
+        PatternClassification found = classifier.classify(
+                List.of(message.patternId), text, (isError ? LogEntryLevel.ERROR : level).text(), message.total.text);
+        List<PatternClassification.Evidence> rules = found.evidence().stream()
+                .filter(each -> each.category() != null)
+                .toList();
+        String rule = rules.isEmpty() ? "" : rules.getFirst().rule();
+        if (CLIENT_RULES.contains(rule)) {
+            return CLIENT_ERROR;
+        }
+        if (isError ? !found.reportsError() : HARMLESS.matcher(text).find()) {
+            return ROUTINE;
+        }
+        // Other critical messages say that a program has ended, and not why.
+        if (found.severity() == LogErrorSeverity.CRITICAL
+                && !rules.isEmpty()
+                && rules.getFirst().severity() == LogErrorSeverity.CRITICAL) {
+            return FATAL_FAULT;
+        }
+        if (SLOW.matcher(text).find()) {
+            return SLOW_OPERATION;
+        }
+        boolean namesCause =
+                !rules.isEmpty() && rules.getFirst().weight() >= CAUSE_WEIGHT && !CALL_RULES.contains(rule);
+        // The first word of such a message can look like a logger.
+        CausalRole lifecycle =
+                exception == null && !namesCause ? ofLifecycle(message.logger + " " + text, isError) : ROUTINE;
+        if (lifecycle != ROUTINE) {
+            return lifecycle;
+        }
+        if (!found.reportsError() && exception == null) {
+            return CHANGES.matcher(text).find() ? RECONFIGURATION : ROUTINE;
+        }
+        return ofFailure(message, text, rule, namesCause && found.severity() != LogErrorSeverity.LOW);
+    }
+
+    private static CausalRole ofLifecycle(String text, boolean isError) {
+        if (KILLS.matcher(text).find()) {
+            return KILL;
+        }
+        if (EXITS.matcher(text).find()) {
+            return FAILED_EXIT;
+        }
+        if (isError) {
+            return ROUTINE;
+        }
+        return STOPS.matcher(text).find() ? STOP : STARTS.matcher(text).find() ? START : ROUTINE;
+    }
+
+    private static CausalRole ofFailure(SignalSeries message, String text, String rule, boolean namesCause) {
+        if (namesCause) {
+            return rule.equals("exhausted") ? EXHAUSTION : NAMED_FAULT;
+        }
+        if (message.exception == null
+                && (message.isOfRequest || PROXY.matcher(text).find())) {
+            return RELAYED_FAILURE;
+        }
+        if (!rule.equals("unreachable") && POOL.matcher(text).find()) {
+            return EXHAUSTION;
+        }
+        if (CALL_RULES.contains(rule) || CALL.matcher(text).find()) {
+            return FAILED_CALL;
+        }
+        return message.level.compareTo(LogEntryLevel.ERROR) >= 0 || message.exception != null ? ERROR : WARNING;
+    }
+}

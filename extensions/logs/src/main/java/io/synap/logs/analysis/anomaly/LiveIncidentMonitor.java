@@ -1,0 +1,168 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.client.room.EventPage;
+import io.synap.client.room.From;
+import io.synap.client.room.ReadOptions;
+import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.classify.PatternClassifier;
+import io.synap.logs.analysis.signal.LogSourceNameLookup;
+import io.synap.logs.analysis.signal.ServiceNameResolver;
+import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.mining.pattern.PatternLookup;
+import io.synap.logs.mining.pattern.StoredPatternReader;
+import io.synap.logs.query.records.FilteredLogScan.Progress;
+import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.logs.store.LogProjectStore;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Follows the records of projects and finds their present incidents. It reads each record once, and its counts are a cache: after a
+ * restart, a failover or an eviction it reads the last day again, the newest records first. Thread-safe; its callers may wait.
+ */
+public final class LiveIncidentMonitor {
+    private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 12;
+    private static final int PROJECT_BYTES_MIN = 10_000;
+    private static final int SERIES_MAX = 1500;
+    private static final long HOUR_MILLIS = 3_600_000;
+    /** It includes the same time a day earlier. */
+    private static final long HISTORY_MILLIS = 26 * HOUR_MILLIS;
+
+    private static final long MINUTE_MILLIS = 60_000;
+    private static final Duration STEP_TIME_MAX = Duration.ofSeconds(10);
+    private static final int PAGE_EVENTS = 16;
+
+    /**
+     * @param incidents those of the last two hours
+     * @param others the findings on pattern counts in the window, without those of restarts
+     * @param hasBaseline false while older records are still to be read, so that an incident can be missing
+     */
+    public record Result(List<LogIncident> incidents, List<AnomalyFinding> others, boolean hasBaseline) {}
+
+    private record Key(String project, long createdMillis, Set<String> deletedFiles) {}
+
+    private final LogProjectStore store;
+    /** Guarded by this. The least recently used comes first. */
+    private final Map<Key, Reader> readers = new LinkedHashMap<>(16, 0.75f, true);
+
+    public LiveIncidentMonitor(LogProjectStore store) {
+        this.store = store;
+    }
+
+    /** Empty while it is behind the newest records. */
+    public Optional<Result> evaluate(String project, Duration window, AnomalySensitivity sensitivity) {
+        Key key = new Key(
+                project,
+                store.metadata().project(project).createdMillis(),
+                UploadedFileMetadata.deletedIds(store.metadata(), project));
+        return reader(key).evaluate(store.rooms(project), window, sensitivity);
+    }
+
+    /** Frees the counts. */
+    public synchronized void clear() {
+        readers.clear();
+    }
+
+    private synchronized Reader reader(Key key) {
+        Reader reader = readers.computeIfAbsent(key, _ -> new Reader());
+        long bytes = readers.values().stream().mapToLong(each -> each.bytes).sum();
+        for (Iterator<Reader> oldest = readers.values().iterator();
+                bytes > BYTES_MAX && readers.size() > 1;
+                oldest.remove()) {
+            bytes -= oldest.next().bytes;
+        }
+        return reader;
+    }
+
+    /** The counts of one project, guarded by itself. */
+    private final class Reader {
+        volatile long bytes = PROJECT_BYTES_MIN;
+
+        private final ServiceSignals signals = new ServiceSignals(SERIES_MAX, 0, new HashSet<>());
+        /** The next offsets to read forwards and backwards; -1 before the first reading, and after the oldest record. */
+        private long newer = -1;
+
+        private long older = -1;
+
+        synchronized Optional<Result> evaluate(LogProjectRooms rooms, Duration window, AnomalySensitivity sensitivity) {
+            long now = store.nowMillis();
+            PatternLookup known = new StoredPatternReader(rooms).known();
+            signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, known);
+            boolean isCurrent = read(rooms, known, now);
+            bytes = PROJECT_BYTES_MIN + signals.bytes();
+            if (!isCurrent) {
+                return Optional.empty();
+            }
+            List<AnomalyFinding> others = RecentAnomalyDetector.recent(store, rooms.project(), window, sensitivity);
+            if (signals.services.isEmpty()) {
+                return Optional.of(new Result(List.of(), others, older < 0));
+            }
+            AnomalyDetector.Options options = new AnomalyDetector.Options(
+                    sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
+            ChangeBaseline baseline =
+                    new ChangeBaseline(signals, known, PatternClassifier.of(store, rooms.project()), options);
+            Set<String> limits = new HashSet<>();
+            List<LogIncident> incidents =
+                    new IncidentDetector(baseline).incidents(Progress.within(STEP_TIME_MAX), limits);
+            return Optional.of(new Result(
+                    incidents,
+                    others.stream()
+                            .filter(each -> !baseline.isOfRestart(each, MINUTE_MILLIS))
+                            .toList(),
+                    older < 0 && limits.isEmpty()));
+        }
+
+        /** Returns whether it has reached the newest record. */
+        private boolean read(LogProjectRooms rooms, PatternLookup known, long now) {
+            LogRecordQuery query = new LogRecordQuery(
+                    store,
+                    rooms.project(),
+                    SnakeCaseJson.object().put("from", now - HISTORY_MILLIS).put("to", now + 5 * MINUTE_MILLIS));
+            ServiceNameResolver services =
+                    new ServiceNameResolver(new LogSourceNameLookup(store.metadata(), rooms.project())::of);
+            RoomInfo room = rooms.records().info();
+            if (newer < 0) {
+                newer = room.nextOffset();
+                older = newer - 1;
+            }
+            newer = Math.clamp(newer, room.firstOffset(), room.nextOffset());
+            older = older < room.firstOffset() ? -1 : older;
+            Progress inTime = Progress.within(STEP_TIME_MAX);
+            while ((newer < room.nextOffset() || older >= 0) && inTime.goesOn(0)) {
+                boolean backwards = newer >= room.nextOffset();
+                EventPage<byte[]> page = rooms.records()
+                        .read(new ReadOptions(
+                                From.offset(backwards ? older : newer), PAGE_EVENTS, Duration.ZERO, backwards));
+                List<RoomEvent<byte[]>> events = page.events();
+                events.stream()
+                        .flatMap(event -> query.matching(event).stream())
+                        .filter(each -> !each.entry().continuation())
+                        .forEach(
+                                each -> signals.add(each.withPattern(known.idOf(each.patternId())), services.of(each)));
+                if (backwards) {
+                    boolean hasMore = page.more()
+                            && !events.isEmpty()
+                            && LogProjectRooms.receivedMillis(events.getLast()) >= now - HISTORY_MILLIS;
+                    older = hasMore ? events.getLast().offset() - 1 : -1;
+                } else {
+                    newer = events.isEmpty()
+                            ? room.nextOffset()
+                            : events.getLast().offset() + 1;
+                }
+            }
+            return newer >= room.nextOffset();
+        }
+    }
+}

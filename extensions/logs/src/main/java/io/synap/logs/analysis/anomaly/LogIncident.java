@@ -1,0 +1,35 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import java.util.List;
+
+/**
+ * Changes that began together. Immutable.
+ *
+ * @param findings the probable cause first; not empty
+ */
+public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> findings) {
+    private static final long ONSET_MILLIS = 120_000;
+    /** After this time, other things can happen during an incident. */
+    private static final long EXCLUSIVE_MILLIS = 3_600_000;
+
+    /** Whether a finding on pattern counts in windows of this width only repeats the incident. */
+    public boolean explains(AnomalyFinding other, long windowMillis) {
+        long margin = Math.max(windowMillis, ErrorChangeDetector.LEAD_MILLIS);
+        if (!other.overlaps(fromMillis - margin, toMillis + margin)) {
+            return false;
+        }
+        String pattern = other.patternId();
+        boolean isNewError = other.kind() == Kind.NEW_PATTERN && other.isOfError();
+        return pattern == null
+                || hasPattern(pattern)
+                || (!isNewError && other.fromMs() >= toMillis - margin)
+                || other.fromMs() <= fromMillis + margin + (isNewError ? ONSET_MILLIS : EXCLUSIVE_MILLIS);
+    }
+
+    public boolean hasPattern(String id) {
+        return findings.stream()
+                .anyMatch(each ->
+                        id.equals(each.patternId()) || each.relatedPatternIds().contains(id));
+    }
+}

@@ -1,0 +1,128 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
+import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
+import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
+import io.synap.logs.analysis.signal.LoggedException;
+import io.synap.logs.mining.pattern.PatternLookup;
+import io.synap.logs.mining.pattern.PatternSummary;
+import io.synap.logs.parse.LogEntryLevel;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** A change of one signal, before it has its place in an incident. Confined to one thread. */
+final class SignalChange {
+    final ServiceSignals.Service service;
+    final SignalSeries series;
+    final Kind kind;
+    final CausalRole role;
+
+    long fromMillis;
+    long toMillis;
+    long records;
+    /** By how much its cause can precede its first record, or follow the last one before a silence. */
+    double pauseMillis;
+
+    Cell example;
+    LogEntryLevel level;
+    Measure measure = new Measure(1, 0, 0, 0);
+    String explanation = "";
+    String route = "";
+    boolean isOngoing;
+    /** Whether a timer has stopped, which a lack of traffic does not explain. */
+    boolean isPeriodic;
+    /** False if it counts only beside another change. */
+    boolean startsIncident = true;
+
+    final SortedSet<String> patternIds;
+
+    SignalChange(
+            ServiceSignals.Service service,
+            SignalSeries series,
+            Kind kind,
+            CausalRole role,
+            SignalTimeline events,
+            ChangeBaseline baseline) {
+        this.service = service;
+        this.series = series;
+        this.kind = kind;
+        this.role = role;
+        fromMillis = events.first();
+        toMillis = events.last() + 1;
+        records = events.count();
+        pauseMillis = events.typicalPauseMillis();
+        example = events.cells.getFirst();
+        level = series.level;
+        isOngoing = baseline.isOngoing(events);
+        patternIds = new TreeSet<>(series.patternIds);
+    }
+
+    boolean overlaps(SignalChange other) {
+        return fromMillis < other.toMillis && other.fromMillis < toMillis;
+    }
+
+    /** How exactly its start is known. The first record of a cell can be one of the usual ones. */
+    long resolutionMillis() {
+        return Math.max(
+                service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.stepMillis());
+    }
+
+    /** Its length, no finer than the timestamps or a second. */
+    String length() {
+        long unit = Math.max(1000, service.resolution.millis());
+        return AnomalyTextFormat.duration((double)
+                (Math.max(1, Math.round((double) (toMillis - fromMillis) / (double) unit)) * unit));
+    }
+
+    String evidence() {
+        if (kind == Kind.SILENCE) {
+            return role == CausalRole.SILENT_SERVICE && isOngoing ? service.lastLine : "";
+        }
+        return example.text.isEmpty() ? series.total.text : example.text;
+    }
+
+    AnomalyFinding finding(int incident, long beganMillis, List<String> precededBy, PatternLookup known) {
+        boolean isMessage = series.key.signal() == Signal.MESSAGE;
+        boolean hasPattern = !series.patternId.isEmpty()
+                && (isMessage || !series.key.patternId().isEmpty());
+        String pattern = hasPattern ? known.idOf(series.patternId) : null;
+        LoggedException exception = isMessage ? series.exception : null;
+        return new AnomalyFinding(
+                kind,
+                fromMillis,
+                toMillis,
+                RobustStatistics.round(measure.score()),
+                RobustStatistics.round(measure.observed()),
+                RobustStatistics.round(measure.expected()),
+                RobustStatistics.round(measure.threshold()),
+                explanation,
+                example.records.recordId(),
+                level.text(),
+                pattern,
+                pattern == null
+                        ? null
+                        : known.find(pattern).map(PatternSummary::template).orElse(series.template),
+                service.source,
+                null,
+                patternIds.stream()
+                        .map(known::idOf)
+                        .filter(each -> !each.isEmpty() && !each.equals(pattern))
+                        .distinct()
+                        .limit(AnomalyDeduplicator.RELATED_MAX)
+                        .toList(),
+                new AnomalyFinding.Change(
+                        incident,
+                        beganMillis,
+                        resolutionMillis(),
+                        isOngoing,
+                        service.name,
+                        route.isEmpty() ? null : route,
+                        exception == null ? null : exception.headline(),
+                        exception == null || exception.origin().isEmpty() ? null : exception.origin(),
+                        records,
+                        evidence(),
+                        precededBy));
+    }
+}

@@ -1,0 +1,193 @@
+package io.synap.logs.analysis.signal;
+
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.parse.LogEntryLevel;
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The exception of a record, from its stack trace or its attributes. Of a chain it is the one printed last. Immutable.
+ *
+ * @param type empty if the record has only the text of an error, as is usual in Go
+ * @param origin the innermost frame outside libraries, without its line number, which a deployment changes; can be empty
+ * @param chainStart the type and the message of the exception that is printed first; can be empty
+ */
+public record LoggedException(String type, String message, String origin, String chainStart) {
+    private static final List<String> TYPES = List.of(
+            "exception.type",
+            "error.type",
+            "err.type",
+            "error.kind",
+            "err.name",
+            "error.name",
+            "exception.class",
+            "error.class",
+            "exc_type",
+            "error_type",
+            "thrown.name");
+    private static final List<String> MESSAGES = List.of(
+            "exception.message", "error.message", "err.message", "error_message", "thrown.message", "error", "err");
+    private static final List<String> STACKS = List.of(
+            "exception.stacktrace",
+            "error.stack_trace",
+            "error.stack",
+            "err.stack",
+            "stack",
+            "stack_trace",
+            "stacktrace",
+            "traceback",
+            "exc_info",
+            "exception",
+            "Exception",
+            "@x");
+    private static final Set<String> NO_ERROR = Set.of("", "null", "nil", "<nil>", "None", "none", "false", "0", "-");
+
+    /** A name such as {@code java.io.IOException}, anywhere in a line. */
+    private static final Pattern NAMED = Pattern.compile(
+            "(?<![\\w.$\\\\/])([\\w.$\\\\]++(?:::\\w++){0,4}+)(?<=Exception|Error|panic)(?: \\[\\w++])?(?:: (.*)|$)");
+    /** Any class name, at a place where a trace has its exception. */
+    private static final Pattern PLACED = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
+
+    private static final Pattern RUBY = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
+    private static final Pattern FRAME =
+            Pattern.compile("\\s++(?:at |from |File (?=\")|(?=/))(.+)|#\\d++ (.+)|(\\S+:\\d++:in [`'][^']++').*");
+    private static final Pattern LIBRARY =
+            Pattern.compile("-packages/|/lib/python|<frozen|node_modules|node:|/usr/(?:share|lib)/|/gems/|/vendor/"
+                + "|/src/(?:runtime|net)/|/pkg/mod/|<anonymous>\\)|^(?:javax?|jakarta|jdk|sun|com\\.(?:sun|zaxxer|mysql|fasterxml)|kotlin|scala|System|Microsoft"
+                + "|io\\.(?:netty|vertx)|org\\.(?:apache|springframework|hibernate|postgresql|eclipse))\\.");
+    /** Directories too, because each release can have its own. */
+    private static final Pattern POSITION = Pattern.compile(
+            "[^\\s(\"/]*+/|\"|, line \\d++,?|:(?:line )?\\d++|\\(\\d++\\).*| \\+0x.*| ~?\\[.*|\\$\\d++");
+
+    private static final Pattern WORD = Pattern.compile("(?<!\\S)\\p{L}{2,20}+(?=[:,.]?(?:\\s|$))");
+    private static final int WORDS_MAX = 8;
+    private static final int LINES_MAX = 500;
+    private static final int LINE_CHARS_MAX = 400;
+    private static final int NAME_CHARS_MAX = 150;
+
+    private LoggedException(String type, String message, String origin) {
+        this(type, message, origin, "");
+    }
+
+    /** Null if the entry has none. */
+    public static @Nullable LoggedException of(ParsedLogEntry entry) {
+        String stack = LoggedRequest.first(entry, STACKS);
+        boolean isRoutine =
+                entry.level() != LogEntryLevel.UNKNOWN && entry.level().compareTo(LogEntryLevel.WARN) < 0;
+        LoggedException traced = NO_ERROR.contains(stack) ? null : inText(stack);
+        if (traced == null && (!isRoutine || entry.lines() > 1)) {
+            String body = entry.body().indexOf('\n') < 0 ? "" : LogStreamParser.unwrap(entry.body());
+            traced = inText(entry.message() + body.substring(Math.max(0, body.indexOf('\n'))));
+        }
+        if (traced != null && !traced.type.isEmpty()) {
+            return traced;
+        }
+        String type = LoggedRequest.first(entry, TYPES);
+        String message = LoggedRequest.first(entry, MESSAGES);
+        return NO_ERROR.contains(type) && NO_ERROR.contains(message)
+                ? null
+                : new LoggedException(
+                        TextTruncation.cut(type, NAME_CHARS_MAX),
+                        firstLine(message),
+                        traced == null ? "" : traced.origin);
+    }
+
+    private static @Nullable LoggedException inText(String text) {
+        if (text.indexOf('\n') < 0
+                && !text.contains("Error")
+                && !text.contains("Exception")
+                && !text.contains(":in ")) {
+            return null;
+        }
+        LoggedException found = new LoggedException("", "", "");
+        String origin = "";
+        String chainStart = "";
+        boolean inTraceback = false;
+        boolean wantsFrame = true;
+        for (String line :
+                text.lines().limit(LINES_MAX).map(LoggedException::firstLine).toList()) {
+            Matcher frame = FRAME.matcher(line);
+            boolean isIndented = line.startsWith(" ") || line.startsWith("\t");
+            boolean isFrame = frame.matches();
+            // Python prints source lines between its frames, and the innermost frame last.
+            LoggedException header = isIndented && (isFrame || inTraceback) ? null : header(line, inTraceback);
+            if (header != null) {
+                found = header;
+                chainStart = chainStart.isEmpty() ? header.headline() : chainStart;
+                wantsFrame = true;
+                inTraceback = false;
+            }
+            inTraceback |= isFrame && line.contains("File \"");
+            if (isFrame && (wantsFrame || inTraceback)) {
+                String place = frame.group(frame.group(1) != null ? 1 : frame.group(2) != null ? 2 : 3);
+                wantsFrame = LIBRARY.matcher(place).find();
+                origin = wantsFrame && !origin.isEmpty() ? origin : place;
+            }
+        }
+        return found.type.isEmpty() && origin.isEmpty()
+                ? null
+                : new LoggedException(
+                        TextTruncation.cut(found.type, NAME_CHARS_MAX),
+                        found.message,
+                        TextTruncation.cut(POSITION.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
+                        chainStart);
+    }
+
+    private static @Nullable LoggedException header(String line, boolean endsTraceback) {
+        Matcher found = RUBY.matcher(line);
+        if (found.find()) {
+            return new LoggedException(found.group(2), found.group(1), "");
+        }
+        boolean isPlaced = (endsTraceback || line.startsWith("Caused by: "))
+                && found.usePattern(PLACED).matches();
+        return isPlaced
+                        || (!line.contains("Suppressed: ")
+                                && found.usePattern(NAMED).find(0))
+                ? new LoggedException(found.group(1), Objects.requireNonNullElse(found.group(2), ""), "")
+                : null;
+    }
+
+    /** It cuts between words, because redaction does not recognize the start of a secret. */
+    public static String firstLine(String text) {
+        int end = text.indexOf('\n') < 0 ? text.length() : text.indexOf('\n');
+        return end <= LINE_CHARS_MAX
+                ? text.substring(0, end)
+                : text.substring(
+                                0,
+                                Math.max(text.lastIndexOf(' ', LINE_CHARS_MAX), text.lastIndexOf(",\"", LINE_CHARS_MAX))
+                                        + 1)
+                        + "...";
+    }
+
+    /** The first line of an entry, and both ends of its exception chain or else its second line. */
+    public static String excerpt(ParsedLogEntry entry, @Nullable LoggedException exception) {
+        String first = firstLine(entry.body());
+        String second = exception == null
+                ? firstLine(entry.body().substring(entry.body().indexOf('\n') + 1))
+                : exception.headline();
+        String text = first.contains(second) ? first : first + "\n" + second;
+        return exception == null || text.contains(exception.chainStart) ? text : text + "\n" + exception.chainStart;
+    }
+
+    /** The type and the message. */
+    public String headline() {
+        return type.isEmpty() || message.isEmpty() ? type + message : type + ": " + message;
+    }
+
+    /** The first words of the message that are no values. They separate the failures of a general type such as {@code OSError}. */
+    public String wording() {
+        return WORD.matcher(message)
+                .results()
+                .limit(WORDS_MAX)
+                .map(MatchResult::group)
+                .collect(Collectors.joining(" "));
+    }
+}

@@ -1,0 +1,94 @@
+package io.synap.logs.analysis.signal;
+
+import io.synap.extension.http.EndpointNormalizer;
+import io.synap.extension.text.TextTruncation;
+import io.synap.logs.parse.ParsedLogEntry;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The HTTP request that a record reports. Immutable.
+ *
+ * @param route the method and the path, with {@code :id} for variable segments; empty without a path
+ * @param hasOwnMessage whether the record says more than an access log does
+ */
+public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
+    private static final List<String> STATUSES = List.of(
+            "status",
+            "status_code",
+            "statusCode",
+            "StatusCode",
+            "res.statusCode",
+            "http.status_code",
+            "http.response.status_code",
+            "http.status",
+            "http_status",
+            "response_code");
+    private static final List<String> PATHS = List.of(
+            "http.route",
+            "route",
+            "path",
+            "url",
+            "uri",
+            "req.url",
+            "url.path",
+            "http.target",
+            "http.path",
+            "request_uri",
+            "RequestPath",
+            "endpoint");
+    private static final List<String> METHODS =
+            List.of("method", "req.method", "http.request.method", "http.method", "request_method", "RequestMethod");
+    private static final Pattern IN_MESSAGE = Pattern.compile(
+            "\\b(GET|POST|PUT|PATCH|DELETE|HEAD) (/[^\\s\"]*+)(?: HTTP/[\\d.]++)?[^\\d]{1,20}+([1-5]\\d\\d)(?![\\w.]|"
+                    + " ms)");
+    private static final int SEARCHED_CHARS_MAX = 500;
+    private static final int TAIL_CHARS_MAX = 30;
+    private static final int METHOD_CHARS_MAX = 16;
+
+    /** Null if the entry has no HTTP status. */
+    public static @Nullable LoggedRequest of(ParsedLogEntry entry) {
+        String status = first(entry, STATUSES);
+        String message = entry.message();
+        if (status.length() == 3
+                && status.chars().allMatch(each -> each >= '0' && each <= '9')
+                && status.charAt(0) <= '5') {
+            String path = first(entry, PATHS);
+            return new LoggedRequest(
+                    route(first(entry, METHODS), path),
+                    Integer.parseInt(status),
+                    path.isEmpty() || !message.contains(path));
+        }
+        if (!message.contains(" /")) {
+            return null;
+        }
+        Matcher found = IN_MESSAGE.matcher(message).region(0, Math.min(message.length(), SEARCHED_CHARS_MAX));
+        return found.find()
+                ? new LoggedRequest(
+                        route(found.group(1), found.group(2)),
+                        Integer.parseInt(found.group(3)),
+                        message.length() - found.end() > TAIL_CHARS_MAX)
+                : null;
+    }
+
+    /** The first of these attributes that the entry has; empty if it has none. */
+    static String first(ParsedLogEntry entry, List<String> names) {
+        for (String name : names) {
+            String value = entry.fields().get(name);
+            if (value != null && !value.isBlank()) {
+                return value;
+            }
+        }
+        return "";
+    }
+
+    private static String route(String method, String target) {
+        return target.isEmpty()
+                ? ""
+                : (TextTruncation.cut(method, METHOD_CHARS_MAX) + " "
+                                + EndpointNormalizer.of("", EndpointNormalizer.path(target)))
+                        .strip();
+    }
+}
