@@ -294,15 +294,21 @@ class LokiQueryTest {
     }
 
     @Test
-    void aPatternAllowsForBlanksAtTheEndOfItsLines() {
+    void aPatternFindsLinesThatDifferFromTheirTemplate() {
+        List<String> sent = List.of(
+                "the bank is closed ",
+                "{\"queue\":\"mail\",\"depth\":200}",
+                "{\"msg\":\"user \\\"u1\\\" paid order 1\"}",
+                "members  were [] in <main>, with k=1; k=2; k=3; at 1.5.",
+                "10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] \"GET /cart?a=1 HTTP/1.1\" 200 5",
+                "10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] \"GET /cart HTTP/1.1\" 502 7");
         LokiFixture project = new LokiFixture();
-        project.push(Map.of("app", "till"), List.of(project.entry(0, "the bank is closed ")));
-        project.await(1);
+        sent.forEach(line -> project.push(Map.of("app", "till"), List.of(project.entry(sent.indexOf(line), line))));
+        project.await(sent.size());
 
-        String pattern =
-                project.get("patterns", "query", TILL).at("/data/0/pattern").asText();
-
-        assertThat(lines(project, "query", TILL + " |> `" + pattern + "`")).hasSize(1);
+        assertThat(project.get("patterns", "query", TILL).path("data").findValuesAsText("pattern"))
+                .map(pattern -> lines(project, "query", TILL + " |> `" + pattern + "`"))
+                .containsExactlyInAnyOrderElementsOf(sent.stream().map(List::of).toList());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.synap.logs.query.loki;
 
+import io.synap.logs.mining.pattern.PatternSummary;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.query.records.LogRecordQuery.Found;
@@ -8,10 +9,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 
 /** Counts the mined patterns of some lines, and writes them as LogQL's filter {@code |>} takes them. Confined to one thread. */
 final class LokiPatternQuery {
@@ -22,21 +23,15 @@ final class LokiPatternQuery {
     private static final long HELD_BYTES_MAX = 16 << 20;
 
     private static final int SAMPLE_BYTES = 96;
-    private static final String ANY = "<_>";
-    /** LogQL refuses two placeholders in a row, and takes a word in angle brackets as one. */
-    private static final Pattern PLACEHOLDERS = Pattern.compile("(?:<(?:\\*|[A-Za-z_]\\w*+)>)++");
 
-    /** A template is that of the message, and a line can have text around it. */
-    private record Key(String id, String level, boolean hasPrefix, boolean hasSuffix) {}
+    /** The heap has no capacity for all templates in each request. Rarer patterns use the one in each record, which can be narrower. */
+    private static final int TEMPLATES_MAX = 1_000;
+
+    private record Key(String filter, String level) {}
 
     private static final class Counts {
-        final String template;
         final SortedMap<Long, Long> bySecond = new TreeMap<>();
         long total;
-
-        Counts(String template) {
-            this.template = template;
-        }
     }
 
     private record Shown(String pattern, String level, List<List<Long>> samples) {}
@@ -46,6 +41,8 @@ final class LokiPatternQuery {
     private final UnaryOperator<String> presentId;
     private final long stepNanos;
     private final Map<Key, Counts> all = new HashMap<>();
+    private final Map<String, String> templatesById = new HashMap<>();
+    private final Map<String, LokiPatternFilter> filtersByTemplate = new HashMap<>();
     private long heldBytes;
 
     LokiPatternQuery(LokiRequest call, StoredPatternReader stored) {
@@ -56,6 +53,7 @@ final class LokiPatternQuery {
     }
 
     void answer() throws IOException {
+        readTemplates();
         call.lines().records(call.scan(), true, record -> {
             if (!record.patternId().isEmpty()) {
                 add(record);
@@ -65,38 +63,42 @@ final class LokiPatternQuery {
         if (heldBytes >= HELD_BYTES_MAX || all.size() > SHOWN_MAX) {
             call.lines().markPartial();
         }
-        List<Map.Entry<Key, Counts>> greatest = all.entrySet().stream()
-                .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
-                        .thenComparing(each -> each.getValue().template))
-                .limit(SHOWN_MAX)
-                .toList();
-        Map<String, String> templates = new HashMap<>();
-        greatest.forEach(each -> templates.put(each.getKey().id(), each.getValue().template));
-        // Only these get their present templates, because the heap has no capacity for all patterns in each request.
-        stored.summaries().forEach(each -> templates.replace(each.id(), each.template()));
         call.data()
-                .writeObject(greatest.stream()
-                        .map(each -> shown(
-                                each.getKey(),
-                                templates.getOrDefault(each.getKey().id(), ""),
-                                each.getValue()))
+                .writeObject(all.entrySet().stream()
+                        .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
+                                .thenComparing(each -> each.getKey().filter()))
+                        .limit(SHOWN_MAX)
+                        .map(each -> shown(each.getKey(), each.getValue()))
                         .toList());
+    }
+
+    private void readTemplates() {
+        PriorityQueue<PatternSummary> frequent = new PriorityQueue<>(Comparator.comparingLong(PatternSummary::count));
+        stored.summaries().forEach(each -> {
+            frequent.add(each);
+            if (frequent.size() > TEMPLATES_MAX) {
+                frequent.remove();
+            }
+        });
+        for (PatternSummary each; (each = frequent.poll()) != null; ) {
+            hold(SAMPLE_BYTES + (long) each.template().length());
+            templatesById.put(each.id(), each.template());
+        }
     }
 
     private void add(Found record) {
         ParsedLogEntry entry = record.entry();
-        // A template has no blanks at its ends.
-        String message = entry.message().strip();
-        Key key = new Key(
-                presentId.apply(record.patternId()),
-                entry.level().text(),
-                !entry.body().startsWith(message),
-                !entry.body().endsWith(message));
-        Counts counts = all.computeIfAbsent(key, _ -> {
-            String template = record.stored().template();
+        String template = templatesById.getOrDefault(
+                presentId.apply(record.patternId()), record.stored().template());
+        LokiPatternFilter filter = filtersByTemplate.computeIfAbsent(template, _ -> {
             hold(2L * SAMPLE_BYTES + 2L * template.length());
-            return new Counts(template);
+            return new LokiPatternFilter(template);
         });
+        Counts counts = all.computeIfAbsent(
+                new Key(filter.matching(entry.body()), entry.level().text()), key -> {
+                    hold(2L * SAMPLE_BYTES + 2L * key.filter().length());
+                    return new Counts();
+                });
         counts.total++;
         long second = record.timeNanos() / stepNanos * stepNanos / LokiParameters.SECOND;
         if (counts.bySecond.merge(second, 1L, Long::sum) == 1) {
@@ -109,10 +111,9 @@ final class LokiPatternQuery {
         heldBytes += bytes;
     }
 
-    private static Shown shown(Key key, String template, Counts counts) {
-        String text = (key.hasPrefix() ? ANY : "") + template + (key.hasSuffix() ? ANY : "");
+    private static Shown shown(Key key, Counts counts) {
         return new Shown(
-                PLACEHOLDERS.matcher(text).replaceAll(ANY),
+                key.filter(),
                 key.level(),
                 counts.bySecond.entrySet().stream()
                         .map(each -> List.of(each.getKey(), each.getValue()))
