@@ -135,6 +135,11 @@ public final class ListQuerySchema<T> {
                 id, fields, Stream.of(names).map(this::field).toList(), order, attributes);
     }
 
+    /** Each keyword of {@code search} must be in this text, which is no field. */
+    public ListQuerySchema<T> searching(Function<T, String> reader) {
+        return new ListQuerySchema<>(id, fields, List.of(text("search", reader).field("search")), order, attributes);
+    }
+
     /** The order of a request that names none. */
     public ListQuerySchema<T> orderedBy(String name, boolean descending) {
         return new ListQuerySchema<>(id, fields, searched, new Order(field(name).name(), descending), attributes);

@@ -104,6 +104,24 @@ class SearchTextTest {
     }
 
     @Test
+    void anExceptionInAttributesIsFound() {
+        SearchFixture project = SearchFixture.ofNewProject(LogServerFixture.shared());
+        project.server().post(project.path("/loki/api/v1/push"), """
+            {"streams":[{"stream":{"app":"a"},"values":[
+              ["%1$d000000","failed",{"exception.type":"PoolExhausted","StackTrace":"no free slot => Pool.take"}],
+              ["%1$d000001","fine",{"referrer":"PoolExhausted"}]]}]}\
+            """.formatted(System.currentTimeMillis()));
+        project.await(2);
+
+        for (String text : List.of("poolexhausted", "failed \"free slot\"", "*exhaust*", "=>")) {
+            assertThat(project.find(text)).as(text).containsExactly("failed");
+        }
+        assertThat(project.bodies("/search", "search=Pool.take")).containsExactly("failed");
+        assertThat(project.bodies("/logs", "search=failed PoolExhausted")).containsExactly("failed");
+        assertThat(project.find("body:slot OR message:slot")).isEmpty();
+    }
+
+    @Test
     void longWordsThatStartAlikeAreToldApart() {
         assertThat(PROJECT.find(HASH + "ff")).containsExactly(LINES.get(9));
         assertThat(PROJECT.find("digest NOT " + HASH + "ff")).containsExactly(LINES.get(10));

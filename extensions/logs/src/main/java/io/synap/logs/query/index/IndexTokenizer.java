@@ -1,6 +1,7 @@
 package io.synap.logs.query.index;
 
 import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.query.records.ExceptionAttributes;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -42,8 +43,16 @@ final class IndexTokenizer {
     private int start;
     private int end;
 
-    /** The texts of an entry in which words are found: its body, the body as it is meant, and a message that neither has. */
+    /** The texts of an entry in which words are found: those of its lines, and exceptions in its attributes. */
     static List<String> textsOf(ParsedLogEntry entry) {
+        List<String> exceptions = ExceptionAttributes.textsOf(entry);
+        return exceptions.isEmpty()
+                ? linesOf(entry)
+                : Stream.concat(linesOf(entry).stream(), exceptions.stream()).toList();
+    }
+
+    /** The body, the body as it is meant, and a message that neither has. */
+    static List<String> linesOf(ParsedLogEntry entry) {
         String body = entry.body();
         String meant = body.indexOf('\\') < 0 && body.indexOf('\u001b') < 0
                 ? body

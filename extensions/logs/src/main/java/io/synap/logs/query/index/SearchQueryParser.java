@@ -3,12 +3,16 @@ package io.synap.logs.query.index;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.logs.descriptor.LogSearchDescriptors;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.query.records.ExceptionAttributes;
 import io.synap.logs.query.records.LogRecordQuery;
+import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +121,8 @@ final class SearchQueryParser {
         // The index has no punctuation.
         return words.isPresent()
                 ? words.get()
-                : new SearchPredicate.Unindexed(record -> record.entry().body().contains(term.text()));
+                : new SearchPredicate.Unindexed(
+                        record -> ExceptionAttributes.withBody(record.entry()).contains(term.text()));
     }
 
     private SearchPredicate field(String name, @Nullable String comparison, Term value, int start) {
@@ -129,12 +134,16 @@ final class SearchQueryParser {
         }
         if (comparison == null && (name.equals("body") || name.equals("message"))) {
             SearchPredicate words = phrase(value, start);
-            return name.equals("message") && words instanceof PhrasePredicate phrase
-                    ? new SearchPredicate.All(List.of(
-                            PhrasePredicate.hint(value.text()),
-                            new SearchPredicate.Unindexed(
-                                    record -> phrase.isIn(record.entry().message()))))
-                    : words;
+            Predicate<Found> inField = record -> {
+                ParsedLogEntry entry = record.entry();
+                List<String> texts = name.equals("body") ? IndexTokenizer.linesOf(entry) : List.of(entry.message());
+                return texts.stream()
+                        .anyMatch(each -> words instanceof PhrasePredicate phrase
+                                ? phrase.isIn(each)
+                                : each.contains(value.text()));
+            };
+            return new SearchPredicate.All(
+                    List.of(PhrasePredicate.hint(value.text()), new SearchPredicate.Unindexed(inField)));
         }
         String operator = comparison == null ? "eq" : COMPARISONS.getOrDefault(comparison, "");
         String argument = value.text();

@@ -106,7 +106,7 @@ public final class LogRecordQuery {
             .text("body", row -> row.entry().body())
             .integer("lines", row -> (long) row.entry().lines())
             .attributes(Found::attribute)
-            .searching("body");
+            .searching(row -> ExceptionAttributes.withBody(row.entry()));
 
     /** The filters that are the same for all records of an event, so that it need not be decompressed. */
     private static final Pattern OF_EVENT = Pattern.compile("(project|source|received_ms)(__[a-z]+)?");
