@@ -57,7 +57,8 @@ public final class EndpointNormalizer {
         return at < 0 ? text : text.substring(0, at);
     }
 
-    private static boolean isId(String part) {
+    /** Whether a segment of a path looks like an id. */
+    public static boolean isId(String part) {
         int digits = 0;
         int letters = 0;
         int changes = 0;

@@ -162,7 +162,7 @@ public final class ClassificationCommands {
         PatternClassifier classifier = PatternClassifier.of(
                 new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
-                .add(entry.message(), 0)
+                .add(entry.message(), entry.body())
                 .template();
         ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));

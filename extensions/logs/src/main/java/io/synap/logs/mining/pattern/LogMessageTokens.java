@@ -27,6 +27,7 @@ final class LogMessageTokens {
     private static final int NUMBERED_WORD_SEED = 1 << Character.SIZE;
 
     private static final int VALUE_MIN = 1 << 30;
+    private static final int KEYWORD_MIN = 1 << 29;
     private static final int EXTENSION_CHARS_MAX = 40;
 
     private final int[] values = new int[COUNT_MAX];
@@ -39,6 +40,8 @@ final class LogMessageTokens {
     private int count;
     /** No token after this index has a variable. */
     private int lastVariable;
+    /** The fields of an access log are no list, even if they look alike. */
+    private boolean hasKeyword;
 
     static boolean isWord(int token) {
         return token < 0 || isValue(token);
@@ -70,9 +73,22 @@ final class LogMessageTokens {
         return token > ANY && token < VALUE_MIN;
     }
 
+    static boolean isVariable(int token) {
+        return token == VARIABLE || token == ANY;
+    }
+
+    static boolean isKeyword(int token) {
+        return token >= KEYWORD_MIN && token < VALUE_MIN;
+    }
+
+    static boolean isSameConstant(int one, int other) {
+        return spelling(one) == spelling(other) && !isVariable(one);
+    }
+
     void clear(String next) {
         line = next;
         count = 0;
+        hasKeyword = false;
     }
 
     boolean isFull() {
@@ -105,6 +121,26 @@ final class LogMessageTokens {
     void value(int start, int end) {
         add(spelling(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
         dropRepeat();
+    }
+
+    /** Adds a method or a status class. It counts as a mark, so it never becomes a variable. */
+    void keyword(int start, int constantEnd, int end) {
+        hasKeyword = true;
+        add(spelling(textHash(0, line, start, constantEnd)) | KEYWORD_MIN, start, constantEnd, end);
+    }
+
+    /** Adds the slash of a route, in which repeats count. */
+    void slash(int index) {
+        add('/', index, index + 1, index + 1);
+    }
+
+    /** Adds a segment of a route. */
+    void segment(int start, int end, boolean isParameter) {
+        add(
+                isParameter ? VARIABLE : textHash(0, line, start, end) | Integer.MIN_VALUE,
+                start,
+                isParameter ? start : end,
+                end);
     }
 
     void variable(int start, int end) {
@@ -140,7 +176,7 @@ final class LogMessageTokens {
     private void dropRepeat() {
         int token = values[count - 1];
         for (int length = Math.max(1, count - lastVariable);
-                length <= REPEAT_TOKENS_MAX && 2 * length <= count;
+                !hasKeyword && length <= REPEAT_TOKENS_MAX && 2 * length <= count;
                 length++) {
             int from = count - length;
             if (values[from - 1] == token
@@ -169,7 +205,7 @@ final class LogMessageTokens {
         return words;
     }
 
-    /** The simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0). */
+    /** For {@link Version0Patterns}: the simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0). */
     List<int[]> simpler() {
         List<int[]> all = new ArrayList<>();
         for (int from = 0, next = 1; next <= count; next++) {
@@ -188,33 +224,35 @@ final class LogMessageTokens {
     }
 
     /**
-     * Joins the tokens of a value such as LOCAL(0), so that each position is that of the pattern.
+     * Joins the tokens of each value, such as LOCAL(0), so that each position is that of the pattern. Afterwards only {@link #text}
+     * is valid.
      *
-     * @return false if the message has several such values
+     * @return false if the message does not have the constants of the pattern
      */
     boolean alignWith(int[] pattern) {
-        int extra = count - pattern.length;
-        for (int from = 0; extra > 0 && from < pattern.length; from++) {
-            if (!isWord(pattern[from]) && !isMark(pattern[from]) && matches(pattern, from + 1, extra)) {
-                System.arraycopy(starts, from + 1 + extra, starts, from + 1, pattern.length - from - 1);
-                System.arraycopy(ends, from + extra, ends, from, pattern.length - from);
-                count = pattern.length;
-                return true;
-            }
-            if (pattern[from] != ANY && pattern[from] != values[from]) {
-                break;
-            }
+        if (hasPositionsOf(pattern)) {
+            return true;
         }
-        return extra == 0;
-    }
-
-    private boolean matches(int[] pattern, int from, int shift) {
-        for (int i = from; i < pattern.length; i++) {
-            if (pattern[i] != ANY && pattern[i] != values[i + shift]) {
-                return false;
-            }
+        int[] spans = WildcardSpans.of(pattern, values, count);
+        if (spans == null) {
+            return false;
+        }
+        int[] ownStarts = Arrays.copyOf(starts, count);
+        int[] ownEnds = Arrays.copyOf(ends, count);
+        for (int i = 0; i < pattern.length; i++) {
+            boolean isEmpty = spans[i] == spans[i + 1];
+            starts[i] = isEmpty ? 0 : ownStarts[spans[i]];
+            ends[i] = isEmpty ? 0 : ownEnds[spans[i + 1] - 1];
         }
         return true;
+    }
+
+    private boolean hasPositionsOf(int[] pattern) {
+        boolean matches = count == pattern.length;
+        for (int i = 0; matches && i < count; i++) {
+            matches = pattern[i] == values[i] || pattern[i] == ANY;
+        }
+        return matches;
     }
 
     /** The text of a token, cut to this length. */
@@ -253,9 +291,10 @@ final class LogMessageTokens {
     String[] pieces() {
         String[] pieces = new String[count];
         for (int i = 0; i < count; i++) {
+            String placeholder = isKeyword(values[i]) ? "xx" : PLACEHOLDER;
             pieces[i] = (startsAfterBlank(i) ? " " : "")
                     + line.substring(starts[i], constantEnds[i])
-                    + (values[i] == VARIABLE || constantEnds[i] < ends[i] ? PLACEHOLDER : "");
+                    + (values[i] == VARIABLE || constantEnds[i] < ends[i] ? placeholder : "");
         }
         return pieces;
     }

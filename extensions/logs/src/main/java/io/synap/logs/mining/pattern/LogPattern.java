@@ -14,23 +14,28 @@ public final class LogPattern {
      * @param contexts what it has taught {@link PatternVariableHints}
      */
     @SuppressWarnings("ArrayRecordComponent") // It is only written and read.
-    record Stored(long number, int[] tokens, long[] forms, long[] contexts) {}
+    record Stored(long number, int[] tokens, long[] forms, long[] contexts, int version) {}
+
+    /** Of the mining rules. A pattern that was stored with version 0 keeps its template and all the messages that it matches. */
+    static final int VERSION = 1;
 
     /** Further messages find the pattern by its tokens. */
     private static final int FORMS_MAX = 32;
 
     private static final int CONTEXTS_MAX = 16;
 
-    /** An estimate for the object, its array's header and its entries in the miner's lists. */
-    private static final int FIXED_BYTES = 136;
+    /** An estimate for the object, its roles, its array's header and its entries in the miner's lists. */
+    private static final int FIXED_BYTES = 220;
 
     private final long id;
     private final long number;
-    private final int[] tokens;
+    private final int version;
+    private int[] tokens;
     private String pieces;
     private long[] forms = SmallHashSets.NONE;
     private long[] contexts = SmallHashSets.NONE;
     private @Nullable LogPattern successor;
+    private @Nullable TokenRoles roles;
     private long lastUse;
     private boolean pinned;
     /** The size of {@link PatternVariableHints} when the miner last looked for merges with it. */
@@ -42,6 +47,7 @@ public final class LogPattern {
     LogPattern(LogMessageTokens first, long number) {
         this.id = first.hash();
         this.number = number;
+        this.version = VERSION;
         this.tokens = first.toArray();
         this.pieces = TokenizedTemplate.join(first.pieces());
     }
@@ -49,6 +55,7 @@ public final class LogPattern {
     LogPattern(long id, String pieces, Stored stored) {
         this.id = id;
         this.number = stored.number();
+        this.version = stored.version();
         this.tokens = stored.tokens();
         this.pieces = pieces;
         this.forms = SmallHashSets.union(SmallHashSets.NONE, stored.forms(), FORMS_MAX);
@@ -56,7 +63,7 @@ public final class LogPattern {
     }
 
     Stored stored() {
-        return new Stored(number, tokens, forms, contexts);
+        return new Stored(number, tokens, forms, contexts, version);
     }
 
     /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
@@ -129,7 +136,16 @@ public final class LogPattern {
     }
 
     boolean isPinned() {
-        return pinned;
+        return pinned || isOfVersion0();
+    }
+
+    boolean isOfVersion0() {
+        return version == 0;
+    }
+
+    TokenRoles roles() {
+        roles = roles != null ? roles : TokenRoles.of(tokens, pieces);
+        return roles;
     }
 
     /** The miner neither widens nor merges a pinned pattern. */
@@ -164,7 +180,14 @@ public final class LogPattern {
         for (long rest = positions; rest != 0; rest &= rest - 1) {
             tokens[Long.numberOfTrailingZeros(rest)] = LogMessageTokens.ANY;
         }
-        pieces = TokenizedTemplate.replace(pieces, positions, LogMessageTokens.PLACEHOLDER);
+        reshape(tokens, TokenizedTemplate.replace(pieces, positions, LogMessageTokens.PLACEHOLDER));
+    }
+
+    /** Gives it a wider template, which can have another length. */
+    void reshape(int[] widerTokens, String widerPieces) {
+        tokens = widerTokens;
+        pieces = widerPieces;
+        roles = null;
         bytes = 0;
     }
 }

@@ -86,8 +86,8 @@ public final class LogPatternRegistry {
      */
     public Mined addAgain(
             String formerId, String message, long timeMillis, long receivedMillis, String level, String body) {
-        LogMessageTokens tokens = miner.mask(message);
-        LogPattern pattern = miner.add(tokens);
+        LogPattern pattern = miner.add(message, body);
+        LogMessageTokens tokens = miner.tokens();
         PatternRegistryEntry trackedPattern = pageOf(pattern);
         boolean hasValues = tokens.alignWith(pattern.tokens());
         trackedPattern = hasValues ? afterSplits(trackedPattern, tokens) : trackedPattern;

@@ -37,6 +37,9 @@ final class PatternMergeCandidates {
     /** The same if only one word would remain. */
     private static final int VALUES_BESIDE_ONE_WORD = 16;
 
+    /** The same for a segment of a route. An API has fewer resources under one path. */
+    private static final int VALUES_IN_ROUTE = 32;
+
     /** The one that was added or matched last is at the end. */
     private final List<LogPattern> patterns = new ArrayList<>(2);
 
@@ -121,13 +124,13 @@ final class PatternMergeCandidates {
 
     /** The merge with the fewest positions that this pattern makes possible; null if there is none. */
     @Nullable
-    Merge mergeWith(LogPattern pattern, PatternVariableHints contexts) {
+    Merge mergeWith(LogPattern pattern) {
         if (pattern.isPinned() || patterns.lastIndexOf(pattern) < 0) {
             return null;
         }
         int[] tokens = pattern.tokens();
         long words = words(tokens);
-        List<Near> near = near(tokens, words, contexts);
+        List<Near> near = near(tokens, words);
         long[] differences = near.stream().mapToLong(Near::difference).toArray();
         Merge best = null;
         for (int candidate = 0; candidate < differences.length; candidate++) {
@@ -144,7 +147,7 @@ final class PatternMergeCandidates {
                     group.add(near.get(i).pattern());
                 }
             }
-            if (varies(group, positions, Long.bitCount(words & ~positions), contexts)) {
+            if (varies(group, positions, Long.bitCount(words & ~positions))) {
                 best = new Merge(group, positions);
             }
         }
@@ -152,12 +155,13 @@ final class PatternMergeCandidates {
     }
 
     /** Those that can be in a merge with these tokens. The search among them takes quadratic time, so states are left out. */
-    private List<Near> near(int[] tokens, long words, PatternVariableHints contexts) {
+    private List<Near> near(int[] tokens, long words) {
         PatternTokenCardinality.States states =
-                columns == null ? PatternTokenCardinality.States.NONE : columns.states(contexts);
+                columns == null ? PatternTokenCardinality.States.NONE : columns.states();
+        long route = HttpRequestTokenizer.positions(tokens);
         List<Near> near = new ArrayList<>();
         for (LogPattern each : patterns) {
-            long difference = difference(tokens, each.tokens(), words, states);
+            long difference = difference(tokens, each.tokens(), words, route, states);
             if (difference != TOO_DIFFERENT && !each.isPinned()) {
                 near.add(new Near(each, difference));
             }
@@ -165,7 +169,7 @@ final class PatternMergeCandidates {
         if (near.size() >= PATTERNS_MANY) {
             // Unrelated patterns of this layout can hide the states.
             PatternTokenCardinality.States own =
-                    columns(near.stream().map(Near::pattern).toList()).states(contexts);
+                    columns(near.stream().map(Near::pattern).toList()).states();
             near.removeIf(each -> own.prevent(each.difference()));
         }
         return near;
@@ -179,24 +183,6 @@ final class PatternMergeCandidates {
             }
         }
         return false;
-    }
-
-    /** Whether each word at the position is probably a value, and no two are opposites. */
-    private static boolean hasOnlyValues(List<LogPattern> group, int position, PatternVariableHints contexts) {
-        int opposite = LogMessageTokens.VARIABLE;
-        for (LogPattern each : group) {
-            int token = each.tokens()[position];
-            if (!contexts.isValue(token)) {
-                return false;
-            }
-            if (token != opposite && PatternVariableHints.hasOpposite(token)) {
-                if (opposite != LogMessageTokens.VARIABLE) {
-                    return false;
-                }
-                opposite = token;
-            }
-        }
-        return true;
     }
 
     /** The number of distinct tokens at a position, up to a limit. */
@@ -224,7 +210,8 @@ final class PatternMergeCandidates {
     }
 
     /** The positions where they differ, unless these are states or more than the words that remain. */
-    private static long difference(int[] one, int[] other, long words, PatternTokenCardinality.States states) {
+    private static long difference(
+            int[] one, int[] other, long words, long route, PatternTokenCardinality.States states) {
         long difference = 0;
         for (int from = 0; from < one.length; from += TOKENS_AT_ONCE) {
             for (int i = from; i < Math.min(one.length, from + TOKENS_AT_ONCE); i++) {
@@ -232,25 +219,40 @@ final class PatternMergeCandidates {
                 int bits = one[i] ^ other[i];
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }
-            if (states.prevent(difference) || Long.bitCount(difference) > Long.bitCount(words & ~difference)) {
+            if (states.prevent(difference) || Long.bitCount(difference & ~route) > Long.bitCount(words & ~difference)) {
                 return TOO_DIFFERENT;
             }
         }
         return difference;
     }
 
+    private static boolean areParameters(List<LogPattern> group, long segments) {
+        for (long rest = segments; rest != 0; rest &= rest - 1) {
+            if (values(group, Long.numberOfTrailingZeros(rest), VALUES_IN_ROUTE) < VALUES_IN_ROUTE) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Whether each of the positions is known to be a variable, or has enough different words. */
-    private static boolean varies(
-            List<LogPattern> group, long positions, int constants, PatternVariableHints contexts) {
+    private static boolean varies(List<LogPattern> group, long positions, int constants) {
         int[] tokens = group.getFirst().tokens();
+        long route = positions & HttpRequestTokenizer.positions(tokens);
+        if (route != 0) {
+            return areParameters(group, route);
+        }
+        for (LogPattern each : group) {
+            if ((each.roles().fixed() & positions) != 0 && group.size() < VALUES_BESIDE_ONE_WORD) {
+                return false;
+            }
+        }
         int open = 0;
         int fewest = Integer.MAX_VALUE;
         boolean firstIsOpen = false;
         for (long rest = positions; rest != 0 && fewest >= VALUES; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            boolean known = hasVariable(group, position)
-                    || contexts.precedes(tokens, position)
-                    || hasOnlyValues(group, position, contexts);
+            boolean known = hasVariable(group, position);
             if (!known || constants < (position == 0 ? 3 : 2)) {
                 open++;
                 fewest = Math.min(fewest, values(group, position, VALUES_BESIDE_ONE_WORD));

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PatternMiner {
     /** The heap that an entry of {@link #byTokens} takes. */
-    private static final int ENTRY_BYTES = 60;
+    static final int ENTRY_BYTES = 60;
 
-    private static final int LAYOUT_BYTES = 140;
+    static final int LAYOUT_BYTES = 140;
 
     private final long bytesMax;
     private final Consumer<LogPattern> ended;
@@ -31,6 +31,8 @@ public final class PatternMiner {
     private final Map<Long, LogPattern> byTokens = new HashMap<>();
 
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
+    private final SimilarPatternIndex similar = new SimilarPatternIndex();
+    private final Version0Patterns version0 = new Version0Patterns(masker);
     private long patternBytes;
     /** Merged patterns stay in {@link #byTokens} until the next eviction. */
     private long mergedBytes;
@@ -57,7 +59,15 @@ public final class PatternMiner {
         return add(masker.mask(line, start));
     }
 
-    LogPattern add(LogMessageTokens tokens) {
+    /** As {@link #add(String, int)}, for the message and the whole text of a parsed entry. */
+    public LogPattern add(String message, String body) {
+        LogMessageTokens tokens = masker.mask(NestedHeader.withCode(message, body), 0);
+        LogPattern stored =
+                version0.isEmpty() ? null : version0.find(message, body, byTokens.containsKey(tokens.hash()));
+        return stored != null ? stored : add(tokens);
+    }
+
+    private LogPattern add(LogMessageTokens tokens) {
         Long hash = tokens.hash();
         LogPattern pattern = byTokens.get(hash);
         if (pattern == null) {
@@ -71,15 +81,15 @@ public final class PatternMiner {
         pattern = pattern.current();
         if (pattern.comparedAt() != contexts.size()) {
             // What other patterns have taught since can suffice for a merge.
-            pattern = mergeAll(pattern, neighbours(pattern.tokens()));
+            pattern = mergeAll(pattern, false);
         }
         pattern.used(++messages);
         return pattern;
     }
 
-    /** The tokens of a message, which are valid until the next one. */
-    LogMessageTokens mask(String message) {
-        return masker.mask(message, 0);
+    /** The tokens of the last message, which are valid until the next one. */
+    LogMessageTokens tokens() {
+        return masker.tokens();
     }
 
     /** Continues with a pattern that another miner has learned. */
@@ -87,8 +97,7 @@ public final class PatternMiner {
         LogPattern pattern = new LogPattern(id, pieces, stored);
         created = Math.max(created, pattern.number() + 1);
         patterns.add(pattern);
-        patternBytes += pattern.bytes();
-        neighbours(pattern.tokens()).add(pattern);
+        attach(pattern);
         index(pattern);
         for (long context : stored.contexts()) {
             var _ = contexts.add(context);
@@ -100,6 +109,8 @@ public final class PatternMiner {
     long bytes() {
         return patternBytes
                 + mergedBytes
+                + similar.bytes()
+                + version0.bytes()
                 + (long) (byTokens.size() + contexts.size()) * ENTRY_BYTES
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
@@ -107,6 +118,7 @@ public final class PatternMiner {
     /** About how much it would use after an eviction of nothing. */
     long bytesKept() {
         return patterns.stream().mapToLong(PatternMiner::bytesKept).sum()
+                + similar.bytes()
                 + (long) contexts.size() * ENTRY_BYTES
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
@@ -127,39 +139,47 @@ public final class PatternMiner {
 
     private LogPattern learn(LogMessageTokens tokens) {
         int[] values = tokens.toArray();
-        List<int[]> simpler = tokens.simpler();
-        for (int[] each : simpler) {
-            LogPattern known = byTokens.get(LogMessageTokens.hash(each, each.length));
-            if (known != null) {
-                return known;
-            }
-        }
         LogPattern pattern = match(values);
         if (pattern != null) {
             contexts.learnValues(pattern, values, pattern.wildcards());
-        }
-        for (int i = 0; pattern == null && i < simpler.size(); i++) {
-            pattern = match(simpler.get(i));
-        }
-        if (pattern != null) {
             return pattern;
         }
-        PatternMergeCandidates neighbours = neighbours(values);
-        pattern = new LogPattern(tokens, created++);
+        pattern = new LogPattern(tokens, created);
+        TemplateDiff diff = similar.find(pattern, true, contexts);
+        if (diff != null && diff.isCertain() && diff.isCovered()) {
+            similar.add(diff.known());
+            return diff.known();
+        }
+        created++;
         patterns.add(pattern);
-        patternBytes += pattern.bytes();
-        neighbours.add(pattern);
-        return mergeAll(pattern, neighbours);
+        attach(pattern);
+        return mergeAll(diff == null ? pattern : merge(diff, pattern), diff == null);
     }
 
-    private LogPattern mergeAll(LogPattern first, PatternMergeCandidates neighbours) {
+    /** @param hasNoSimilar whether that search has just failed for it */
+    private LogPattern mergeAll(LogPattern first, boolean hasNoSimilar) {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
-        for (PatternMergeCandidates.Merge merge; (merge = neighbours.mergeWith(pattern, contexts)) != null; ) {
-            pattern = merge(merge, neighbours);
+        for (boolean isCompared = hasNoSimilar; !pattern.isPinned(); isCompared = false) {
+            PatternMergeCandidates.Merge merge = neighbours(pattern.tokens()).mergeWith(pattern);
+            TemplateDiff diff = merge != null || isCompared ? null : similar.find(pattern, false, contexts);
+            if (merge != null) {
+                pattern = merge(merge);
+            } else if (diff != null) {
+                pattern = merge(diff, pattern);
+            } else {
+                break;
+            }
         }
         pattern.compared(contexts.size());
         return pattern;
+    }
+
+    /** Makes a pattern a candidate for merges. */
+    private void attach(LogPattern pattern) {
+        patternBytes += pattern.bytes();
+        neighbours(pattern.tokens()).add(pattern);
+        similar.add(pattern);
     }
 
     private @Nullable LogPattern match(int[] tokens) {
@@ -173,6 +193,10 @@ public final class PatternMiner {
 
     /** Lets messages find a pattern. Its first message always does, so no other pattern gets its id. */
     private void index(LogPattern pattern) {
+        if (pattern.isOfVersion0()) {
+            version0.add(pattern);
+            return;
+        }
         byTokens.put(pattern.hash(), pattern);
         for (long form : pattern.forms()) {
             byTokens.putIfAbsent(form, pattern);
@@ -183,12 +207,23 @@ public final class PatternMiner {
         }
     }
 
-    private LogPattern merge(PatternMergeCandidates.Merge merge, PatternMergeCandidates neighbours) {
-        LogPattern oldest = Collections.min(merge.patterns(), Comparator.comparingLong(LogPattern::number));
-        for (LogPattern each : merge.patterns()) {
-            contexts.learnValues(oldest, each.tokens(), merge.positions());
+    private LogPattern merge(PatternMergeCandidates.Merge merge) {
+        return merge(merge.patterns(), oldest -> {
+            merge.patterns().forEach(each -> contexts.learnValues(oldest, each.tokens(), merge.positions()));
+            oldest.widen(merge.positions());
+        });
+    }
+
+    private LogPattern merge(TemplateDiff diff, LogPattern pattern) {
+        return merge(List.of(diff.known(), pattern), diff::applyTo);
+    }
+
+    private LogPattern merge(List<LogPattern> group, Consumer<LogPattern> widening) {
+        LogPattern oldest = Collections.min(group, Comparator.comparingLong(LogPattern::number));
+        for (LogPattern each : group) {
             patternBytes -= each.bytes();
-            neighbours.remove(each);
+            neighbours(each.tokens()).remove(each);
+            similar.remove(each);
             if (each.wildcards() != 0) {
                 byTokens.remove(LogMessageTokens.hash(each.tokens(), each.tokens().length));
             }
@@ -198,13 +233,9 @@ public final class PatternMiner {
                 end(each);
             }
         }
-        oldest.widen(merge.positions());
-        patternBytes += oldest.bytes();
-        neighbours.add(oldest);
+        widening.accept(oldest);
+        attach(oldest);
         index(oldest);
-        if (Long.bitCount(merge.positions()) == 1 && merge.patterns().size() > 2) {
-            contexts.learn(oldest, Long.numberOfTrailingZeros(merge.positions()));
-        }
         return oldest;
     }
 
@@ -232,6 +263,8 @@ public final class PatternMiner {
             end(each);
         }
         byLayout.values().removeIf(neighbours -> !neighbours.retain(patterns));
+        similar.retain(patterns);
+        version0.clear();
         byTokens.clear();
         mergedBytes = 0;
         patterns.forEach(this::index);

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,19 +105,29 @@ final class PatternStatistics {
         return Long.bitCount(bits & ((1L << position) - 1));
     }
 
-    /** Counts the words of a template as values where a wider template has a variable. */
+    /** Moves the variables to their positions in a wider template, and counts the words that it has replaced as values. */
     void widen(String pieces, String wider) {
         String[] texts = TokenizedTemplate.split(pieces);
-        long wanted = TokenizedTemplate.variables(wider);
-        for (long rest = wanted & ~TokenizedTemplate.variables(pieces); rest != 0 && count > 0; rest &= rest - 1) {
+        int[] spans = TokenizedTemplate.spans(wider, pieces);
+        long own = TokenizedTemplate.variables(pieces);
+        List<PatternVariableStats> former = List.copyOf(variables);
+        long formerPositions = positions;
+        variables.clear();
+        positions = 0;
+        long rest = TokenizedTemplate.variables(wider);
+        for (int i = 0; spans != null && count > 0 && i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            String word = texts[position].substring(texts[position].startsWith(" ") ? 1 : 0);
-            variable(position).add(PatternStrings.cut(word, 0, word.length(), PatternVariableStats.CHARS_MAX), count);
-        }
-        while (positions != 0
-                && before(wanted, Long.SIZE - 1 - Long.numberOfLeadingZeros(positions)) >= VARIABLES_MAX) {
-            positions &= ~Long.highestOneBit(positions);
-            variables.removeLast();
+            int from = spans[position];
+            int to = spans[position + 1];
+            if (to - from != 1 || (own >>> from & 1) == 0) {
+                String text =
+                        String.join("", Arrays.copyOfRange(texts, from, to)).stripLeading();
+                variable(position)
+                        .add(PatternStrings.cut(text, 0, text.length(), PatternVariableStats.CHARS_MAX), count);
+            } else if ((formerPositions >>> from & 1) != 0) {
+                variables.add(former.get(before(formerPositions, from)));
+                positions |= 1L << position;
+            }
         }
     }
 

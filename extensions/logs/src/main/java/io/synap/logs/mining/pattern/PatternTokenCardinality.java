@@ -46,50 +46,16 @@ final class PatternTokenCardinality {
         }
     }
 
-    States states(PatternVariableHints contexts) {
+    States states() {
         long never = 0;
         long onlyAlone = 0;
         for (int position = 0; position < counts.length; position++) {
             int count = counts[position];
-            if (count > 1
-                    && count < TOKENS_MAX
-                    && (variables >>> position & 1) == 0
-                    && !mayFollow(contexts, position)
-                    && !hasValues(contexts, position)) {
+            if (count > 1 && count < TOKENS_MAX && (variables >>> position & 1) == 0) {
                 never |= count < PatternMergeCandidates.VALUES ? 1L << position : 0;
                 onlyAlone |= 1L << position;
             }
         }
         return new States(never, onlyAlone);
-    }
-
-    /** Whether two of the words at this position can be values of one variable. */
-    private boolean hasValues(PatternVariableHints contexts, int position) {
-        int values = 0;
-        int opposites = 0;
-        for (int i = 0; i < counts[position]; i++) {
-            int token = seen[position * TOKENS_MAX + i];
-            if (contexts.isValue(token)) {
-                values++;
-                opposites += PatternVariableHints.hasOpposite(token) ? 1 : 0;
-            }
-        }
-        return values > 1 && opposites < values;
-    }
-
-    /** Whether one of the patterns can have a known context before this position. */
-    private boolean mayFollow(PatternVariableHints contexts, int position) {
-        if (position < 2 || contexts.size() == 0) {
-            return false;
-        }
-        for (int i = 0; i < counts[position - 2]; i++) {
-            for (int j = 0; j < counts[position - 1]; j++) {
-                int[] pair = {seen[(position - 2) * TOKENS_MAX + i], seen[(position - 1) * TOKENS_MAX + j]};
-                if (contexts.precedes(pair, pair.length)) {
-                    return true;
-                }
-            }
-        }
-        return counts[position - 2] == TOKENS_MAX || counts[position - 1] == TOKENS_MAX;
     }
 }

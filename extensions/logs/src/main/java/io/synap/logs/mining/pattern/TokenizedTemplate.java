@@ -2,6 +2,8 @@ package io.synap.logs.mining.pattern;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A template with a line feed between the texts of its tokens, so that each position can be found in it. */
 final class TokenizedTemplate {
@@ -34,6 +36,20 @@ final class TokenizedTemplate {
             from = end + 1;
         }
         return variables;
+    }
+
+    /** As {@link WildcardSpans#of}, for a template and a narrower one. */
+    static int @Nullable [] spans(String wider, String pieces) {
+        int[] tokens = tokens(pieces);
+        return WildcardSpans.of(tokens(wider), tokens, tokens.length);
+    }
+
+    private static int[] tokens(String pieces) {
+        return Stream.of(split(pieces))
+                .mapToInt(text -> text.endsWith(LogMessageTokens.PLACEHOLDER)
+                        ? LogMessageTokens.ANY
+                        : LogMessageTokens.spelling(text.strip()))
+                .toArray();
     }
 
     /** Puts a text at the positions whose bits are set. */

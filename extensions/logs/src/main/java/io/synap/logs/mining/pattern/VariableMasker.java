@@ -1,5 +1,11 @@
 package io.synap.logs.mining.pattern;
 
+import static io.synap.logs.mining.pattern.CharacterKinds.DIGIT;
+import static io.synap.logs.mining.pattern.CharacterKinds.JOINT;
+import static io.synap.logs.mining.pattern.CharacterKinds.LETTER;
+import static io.synap.logs.mining.pattern.CharacterKinds.NOT_HEX;
+import static io.synap.logs.mining.pattern.CharacterKinds.kind;
+
 import io.synap.logs.parse.KeywordSet;
 
 /**
@@ -15,14 +21,6 @@ final class VariableMasker {
     private static final int WORD_CHARS_MAX = 120;
     private static final int PHRASE_CHARS_MAX = 80;
 
-    private static final int LETTER = 1;
-    private static final int DIGIT = 2;
-    /** A letter or sign that no hexadecimal number has. */
-    private static final int NOT_HEX = 4;
-    /** Joins the parts of a name. */
-    private static final int JOINT = 8;
-
-    private static final int[] KINDS = kinds();
     private static final KeywordSet UNITS =
             new KeywordSet("b kb mb gb tb kib mib gib tib byte bytes ns us ms s sec secs %");
     private static final KeywordSet ZONES =
@@ -45,31 +43,11 @@ final class VariableMasker {
 
     private int openBrackets;
 
-    private static int[] kinds() {
-        int[] kinds = new int[128];
-        for (char each = 0; each < kinds.length; each++) {
-            if (Character.isDigit(each)) {
-                kinds[each] = DIGIT;
-            } else if (Character.isLetter(each)) {
-                kinds[each] = LETTER | (Character.digit(each, 16) < 0 ? NOT_HEX : 0);
-            } else if ("./\\@".indexOf(each) >= 0) {
-                kinds[each] = JOINT | NOT_HEX;
-            } else if ("_-+$#%*~&!?^`".indexOf(each) >= 0) {
-                kinds[each] = NOT_HEX;
-            }
-        }
-        return kinds;
-    }
+    /** Whether the rules of {@link LogPattern#VERSION} 1 apply: nested headers, requests and quoted messages. */
+    private boolean readsStructure;
 
-    /** The kind of a character of a word; 0 for others. */
-    private static int kind(char character) {
-        if (character < KINDS.length) {
-            return KINDS[character];
-        }
-        int type = Character.getType(character);
-        boolean isAccent = type == Character.NON_SPACING_MARK || type == Character.COMBINING_SPACING_MARK;
-        return Character.isLetter(character) || isAccent || type == Character.SURROGATE ? LETTER | NOT_HEX : 0;
-    }
+    private boolean hasStructure;
+    private boolean hasRequest;
 
     static boolean isBlank(char character) {
         return character == ' ' || Character.isISOControl(character);
@@ -85,6 +63,28 @@ final class VariableMasker {
 
     /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
     LogMessageTokens mask(String text, int from) {
+        int messageStart = NestedHeader.end(text, from);
+        hasStructure = messageStart > from;
+        return mask(text, messageStart, true);
+    }
+
+    /** Those of the last message. */
+    LogMessageTokens tokens() {
+        return tokens;
+    }
+
+    /** Whether the last message has other tokens in version 0. */
+    boolean hasStructure() {
+        return hasStructure;
+    }
+
+    /** The tokens that stored patterns of version 0 have. They must never change. */
+    LogMessageTokens maskAsVersion0(String text, int from) {
+        return mask(text, from, false);
+    }
+
+    private LogMessageTokens mask(String text, int from, boolean readingStructure) {
+        readsStructure = readingStructure;
         line = text;
         start = from;
         end = Math.min(text.length(), from + CHARS_MAX);
@@ -101,6 +101,7 @@ final class VariableMasker {
         hasNames = false;
         hasFailure = false;
         hasLowerCase = false;
+        hasRequest = false;
         openBrackets = 0;
         tokens.clear(line);
         for (int next = start; next < end && !tokens.isFull(); ) {
@@ -108,19 +109,57 @@ final class VariableMasker {
             if (isBlank(first)) {
                 next++;
             } else {
-                next = kind(first) == 0 ? punctuation(next, first) : run(next);
+                int after = readsStructure && first <= 'Z' ? structure(next, first) : next;
+                next = after > next ? after : kind(first) == 0 ? punctuation(next, first) : run(next);
             }
         }
     }
 
     // Each of the following methods adds the tokens that start at an index, and returns the index after them.
 
+    /** Returns its argument if the usual rules apply. */
+    private int structure(int from, char first) {
+        if (hasRequest) {
+            return at(from - 1) == ' ' ? requestField(from, first) : from;
+        }
+        int codeEnd = from == start ? NestedHeader.codeEnd(line, from) : from;
+        if (codeEnd > from) {
+            hasStructure = true;
+            tokens.word(from, codeEnd, codeEnd);
+            return codeEnd;
+        }
+        int next = first == '"' || first >= 'A' ? HttpRequestTokenizer.read(line, from, end, tokens) : from;
+        hasRequest = next > from;
+        next = !hasRequest && first == '"' && isQuotedMessage(from) ? mark(from) : next;
+        hasStructure |= next > from;
+        return next;
+    }
+
+    /** A dash is an empty field. Quoted fields are request headers, which say nothing about the route. */
+    private int requestField(int from, char first) {
+        int close = first == '"' ? line.indexOf('"', from + 1, end) : -1;
+        if (close < 0) {
+            return first == '-' && at(from + 1) == ' ' ? variable(from, from + 1) : from;
+        }
+        if (at(close + 1) == ' ' && kind(at(close + 2)) == DIGIT) {
+            // A duration after them must not join the size before them.
+            tokens.segment(close + 2, close + 2, true);
+        }
+        return close + 1;
+    }
+
+    /** Whether the quotes contain the message itself, not a value. */
+    private boolean isQuotedMessage(int open) {
+        boolean followsHeader = open == start && hasStructure;
+        return (followsHeader || line.startsWith("msg=", open - "msg=".length())) && Character.isLetter(at(open + 1));
+    }
+
     private int variable(int from, int to) {
         tokens.variable(from, to);
         return to;
     }
 
-    private static int nesting(char character) {
+    static int nesting(char character) {
         return switch (character) {
             case '(', '[', '{' -> 1;
             case ')', ']', '}' -> -1;
@@ -368,6 +407,11 @@ final class VariableMasker {
             if (tokens.last(1) == ' '
                     || !isPlainWord(last + 1, next)
                     || KeywordSet.DATES.contains(line, last + 1, next)) {
+                break;
+            }
+            if (readsStructure && tokens.last(1) == ']') {
+                // The sentence starts after a context in brackets.
+                hasStructure = true;
                 break;
             }
             last = next;

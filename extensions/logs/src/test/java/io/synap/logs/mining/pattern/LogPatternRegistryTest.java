@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -143,17 +144,17 @@ class LogPatternRegistryTest {
     @Test
     void aMergeByTheMinerKeepsTheIdsAndMakesValuesOfTheWords() {
         PatternRegistryFixture shelf = new PatternRegistryFixture(1 << 20);
-        String ann = shelf.add("user ann paid 1", NOW + 5, NOW);
-        String bob = shelf.add("user bob paid 2", NOW - 5, NOW);
-        shelf.registry.add("user bob paid 3", NOW, NOW, "error", "ERROR user bob paid 3");
+        String ann = shelf.add("guest ann paid 1", NOW + 5, NOW);
+        String bob = shelf.add("guest bob paid 2", NOW - 5, NOW);
+        shelf.registry.add("guest bob paid 3", NOW, NOW, "error", "ERROR guest bob paid 3");
         shelf.restart();
-        String cid = shelf.add("user cid paid 4");
-        shelf.add("user dan paid 5");
+        String cid = shelf.add("guest cid paid 4");
+        shelf.add("guest dan paid 5");
 
         JsonNode pattern = shelf.details(bob);
         assertThat(shelf.stored).containsOnlyKeys(ann);
         assertThat(shelf.commit().ids(cid)).containsExactlyInAnyOrder(ann, bob, cid);
-        assertThat(pattern.path("template").asText()).isEqualTo("user <*> paid <*>");
+        assertThat(pattern.path("template").asText()).isEqualTo("guest <*> paid <*>");
         assertThat(pattern.path("first_seen_ms").asLong()).isEqualTo(NOW - 5);
         assertThat(pattern.path("last_seen_ms").asLong()).isEqualTo(NOW + 5);
         assertThat(pattern.path("severity").asText()).isEqualTo("error");
@@ -162,7 +163,46 @@ class LogPatternRegistryTest {
                 .containsExactly("bob", "ann", "cid", "dan");
         assertThat(pattern.at("/variables/0/top/0/count").asInt()).isEqualTo(2);
         assertThat(pattern.at("/variables/1/numbers/mean").asInt()).isEqualTo(3);
-        assertThat(pattern.path("examples").findValuesAsText("text")).hasSize(3).contains("user ann paid 1");
+        assertThat(pattern.path("examples").findValuesAsText("text")).hasSize(3).contains("guest ann paid 1");
+    }
+
+    @Test
+    void variablesKeepTheirStatisticsWhenTheTemplateChangesItsLength() {
+        PatternRegistryFixture own = new PatternRegistryFixture(1 << 20);
+        String id = own.add("[timer worker] the cache has 10 entries");
+        own.add("[main] the cache has 10 entries");
+        own.restart();
+        assertThat(own.add("[a b c] the cache has 10 entries")).isEqualTo(id);
+
+        JsonNode variables = own.details(id).path("variables");
+        assertThat(variables.path(0).findValuesAsText("value"))
+                .containsExactlyInAnyOrder("timer worker", "main", "a b c");
+        assertThat(variables.at("/1/top/0/count").asInt()).isEqualTo(3);
+    }
+
+    @Test
+    void anyMixOfSimilarMessagesIsCountedExactly() {
+        long seed = Long.getLong("synap.seed", 1);
+        Random random = new Random(seed);
+        String[] parts = " a| b| failed| 1|=|=x|: |,| [|]|\"| SELECT| GET /| 200 | 10:00:00| INFO| %AB-1-C| user"
+                .split("\\|", -1);
+        PatternRegistryFixture own = new PatternRegistryFixture(1 << 26);
+        int messages = Integer.getInteger("synap.messages", 1_000);
+        int[] chosen = {};
+        for (int i = 0; i < messages; i++) {
+            chosen = i % 20 == 0
+                    ? random.ints(1 + random.nextInt(90), 0, parts.length).toArray()
+                    : chosen;
+            chosen[random.nextInt(chosen.length)] = random.nextInt(parts.length);
+            own.add(String.join(
+                    "", IntStream.of(chosen).mapToObj(part -> parts[part]).toList()));
+            if (i == messages / 2 + 10) {
+                own.restart();
+            }
+        }
+        assertThat(own.counts().values().stream().mapToLong(each -> each).sum())
+                .as("seed %d", seed)
+                .isEqualTo(messages);
     }
 
     @Test

@@ -31,17 +31,17 @@ class PatternMinerTest {
 
     @Test
     void theFourthWordAtAPositionMakesItAVariable() {
-        LogPattern first = add("user ann has left");
+        LogPattern first = add("guest ann has left");
         String id = first.id();
-        LogPattern second = add("user bob has left");
-        add("user cid has left");
+        LogPattern second = add("guest bob has left");
+        add("guest cid has left");
         assertThat(templates()).hasSize(3);
 
-        add("user dan has left");
-        assertThat(templates()).containsExactly("user <*> has left");
+        add("guest dan has left");
+        assertThat(templates()).containsExactly("guest <*> has left");
         assertThat(second.current().id()).isEqualTo(id);
         assertThat(ended).hasSize(3).contains(second);
-        assertThat(add("user 42 has left")).isSameAs(first);
+        assertThat(add("guest 42 has left")).isSameAs(first);
     }
 
     @Test
@@ -74,11 +74,56 @@ class PatternMinerTest {
         assertThat(templates()).containsExactly("connected to <*> at once");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '§', textBlock = """
+        closed for user % | ann ~ bob | closed for user <*>
+        src=1.1.1.1 zone=% port=7 | lan land=Peru ~ wan land=United States ~ dmz land= | src=<*> zone=<*> land=<*> port=<*>
+        7,TRAFFIC,%,7,allow,7,x | lan,ssl ~ wan,dns | <*>,TRAFFIC,<*>,<*>,<*>,allow,<*>,x
+        flushed, table: %, rows: 7 | users ~ orders | flushed, table: <*>, rows: <*>
+        [%] cache cleared | main ~ Timer worker 7 | [<*>] cache cleared
+        lease for 7 % via eth0 | (laptop) ~ | lease for <*> via eth<*>
+        running query: % | SELECT a FROM b ~ DELETE FROM c WHERE d ~ COMMIT ~ UPDATE e SET f | running query: <*>
+        % cache cleared | 10:00:00.123 [main] INFO c.e.Shop - ~ WARN [a b] 2026-03-01 10:00:00,1 A.java:7 - | cache cleared
+        """)
+    void valuesOfAnyLengthAreVariables(String format, String values, String template) {
+        for (String value : values.split(" ~ ?", -1)) {
+            add(format.replace("%", value));
+        }
+        assertThat(templates()).containsExactly(template);
+    }
+
     @Test
-    void wordsBeforeAVariableAnnounceOneElsewhere() {
-        addNames("opened for user % today", 0, 4);
-        addNames("closed for user %", 0, 2);
-        assertThat(templates()).containsExactly("opened for user <*> today", "closed for user <*>");
+    void aMessageCodeNamesTheStatementAlsoInTheHeader() {
+        for (String line : List.of("1: Built inbound link", "1: Built outbound fast link", "2: Built inbound link")) {
+            miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line);
+        }
+        assertThat(templates()).containsExactly("%FW-6-1: Built <*> link", "%FW-6-2: Built inbound link");
+    }
+
+    @Test
+    void requestsAreGroupedByMethodRouteAndStatusClass() {
+        add("\"GET /orders/7?a=b HTTP/1.1\" 200 51 \"-\"");
+        add("\"GET /orders/8 HTTP/2.0\" 204 - \"" + "long agent ".repeat(30) + "\"");
+        add("\"GET /orders/9 HTTP/1.1\" 502 51 \"-\"");
+        add("\"PUT /orders/9 HTTP/1.1\" 200 51 \"-\"");
+        add("\"GET /orders/new HTTP/1.1\" 200 51 \"-\"");
+        assertThat(templates())
+                .containsExactly(
+                        "\"GET /orders/<*>\" 2xx <*>",
+                        "\"GET /orders/<*>\" 5xx <*>",
+                        "\"PUT /orders/<*>\" 2xx <*>",
+                        "\"GET /orders/new\" 2xx <*>");
+    }
+
+    @Test
+    void manyDifferentSegmentsAreAParameter() {
+        addNames("GET /api/% 200", 0, 16);
+        Random random = new Random(1);
+        for (int i = 0; i < 500; i++) {
+            add("GET /wiki/" + word(random) + " 200");
+            add("GET /" + word(random) + "/" + word(random) + " 404");
+        }
+        assertThat(templates()).hasSize(18).contains("GET /api/ann 2xx", "GET /wiki/<*> 2xx", "GET /<*>/<*> 4xx");
     }
 
     @ParameterizedTest
@@ -102,6 +147,13 @@ class PatternMinerTest {
     @CsvSource(delimiter = '|', textBlock = """
         the job has % | STARTED | STOPPED
         closing Box{full=%} | true | false
+        job=7 queue=mail result=% | done | failed
+        event=% user=ann took=7 | signup | purchase
+        7,lan,match,%,in,tcp,7 | pass | block
+        the request has failed: % | java.io.IOException: 7 | java.lang.NullPointerException: 7
+        the request has failed: % | card 7 was declined | no answer from 7
+        the long transfer of the file to the other server was % | resumed | cancelled
+        % at 10:00:00 - done | backup | restore
         THE DISK IS % | FULL | SLOW
         error: % | no such user | the disk is full
         pool(main): % | New peer found | No peer left
@@ -115,29 +167,29 @@ class PatternMinerTest {
 
     @Test
     void valuesOfOneVariableAreValuesElsewhere() {
-        addNames("mail for % sent", 0, 2);
-        add("mail for nobody bounced");
-        add("mail for ann bounced");
-        addNames("user % has left", 0, 5);
-        addNames("report of % printed", 3, 5);
-        add("mail for bob sent");
-        add("mail for ann bounced");
+        addNames("mail to % sent", 0, 2);
+        add("mail to nobody bounced");
+        add("mail to ann bounced");
+        addNames("guest % has left", 0, 5);
+        addNames("report about % printed", 3, 5);
+        add("mail to bob sent");
+        add("mail to ann bounced");
         assertThat(templates())
                 .containsExactly(
-                        "mail for <*> sent",
-                        "mail for nobody bounced",
-                        "mail for ann bounced",
-                        "user <*> has left",
-                        "report of <*> printed");
+                        "mail to <*> sent",
+                        "mail to nobody bounced",
+                        "mail to ann bounced",
+                        "guest <*> has left",
+                        "report about <*> printed");
     }
 
     @Test
     void aRestoredMinerKnowsTheValues() {
-        addNames("user % has left", 0, 4);
+        addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
         miner.patterns().forEach(each -> next.restore(each.hash(), each.pieces(), each.stored()));
-        next.add("mail for ann sent", 0);
-        assertThat(next.add("mail for dan sent", 0).template()).isEqualTo("mail for <*> sent");
+        next.add("mail to ann sent", 0);
+        assertThat(next.add("mail to dan sent", 0).template()).isEqualTo("mail to <*> sent");
     }
 
     /** Programs keep ids, so a later version must give the same. */
@@ -181,7 +233,7 @@ class PatternMinerTest {
 
     @Test
     void aNameWithANumberIsNoOtherWord() {
-        assertThat(add("host vm1 is down")).isSameAs(add("host vm2 is down")).isNotSameAs(add("host wm is down"));
+        assertThat(add("vm1 is down")).isSameAs(add("vm2 is down")).isNotSameAs(add("wm is down"));
     }
 
     private static String word(Random random) {

@@ -27,7 +27,10 @@ class VariableMaskerTest {
         open /var/a b and C:\\temp\\x: denied => open <*> b and <*>: denied
         fetch https://example.org/a?b=c, again => fetch <*>, again
         can't find 'two words' in "x" => can't find '<*>' in "<*>"
-        sent "GET /a/1 HTTP/1.1" 200 => sent "GET <*>" <*>
+        "GET / HTTP/1.1" 200 5 "-" "curl" 0.12 => "GET /" 2xx <*> <*>
+        sent "GET /a/1 HTTP/1.1" 200 => sent "GET /a/<*>" 2xx
+        sent "GET /a/1 HTTP/1.1" again => sent "GET <*>" again
+        [a] I0301 10:00:00.1 7 a.go:7] "Pod is ready" pod="b" => "Pod is ready" pod="<*>"
         members [a, b, c] were [] in init() => members [<*>] were [<*>] in init()
         ids 1, 2, 3, 4 removed => ids <*> removed
         got k=1; k=2; k=3; done => got k=<*>; done
@@ -56,7 +59,9 @@ class VariableMaskerTest {
     void anyTextGivesATemplateWithoutControlCharacters() {
         long seed = Long.getLong("synap.seed", 1);
         Random random = new Random(seed);
-        String[] parts = "a|Ab|1|.|..|/|:|=|(|)|[|]|{|<|\"|'|,| |\n|\0|\\|-|?|é|用|Jan|ms| HTTP/|://".split("\\|", -1);
+        String[] parts =
+                "a|Ab|1|.|..|/|:|=|(|)|[|]|{|<|\"|'|,| |\n|\0|\\|-|?|é|用|Jan|ms| HTTP/|://|GET /| 200 |10:00:00 |INFO |%AB-1-C"
+                        .split("\\|", -1);
         for (int i = 0; i < 20_000; i++) {
             StringBuilder message = new StringBuilder();
             random.ints(random.nextInt(150), 0, parts.length).forEach(part -> message.append(parts[part]));

@@ -1,0 +1,41 @@
+package io.synap.logs.mining.pattern;
+
+/** Classifies the characters of words, as bits. Stateless. */
+final class CharacterKinds {
+    static final int LETTER = 1;
+    static final int DIGIT = 2;
+    /** A letter or sign that no hexadecimal number has. */
+    static final int NOT_HEX = 4;
+    /** Joins the parts of a name. */
+    static final int JOINT = 8;
+
+    private static final int[] KINDS = kinds();
+
+    private CharacterKinds() {}
+
+    private static int[] kinds() {
+        int[] kinds = new int[128];
+        for (char each = 0; each < kinds.length; each++) {
+            if (Character.isDigit(each)) {
+                kinds[each] = DIGIT;
+            } else if (Character.isLetter(each)) {
+                kinds[each] = LETTER | (Character.digit(each, 16) < 0 ? NOT_HEX : 0);
+            } else if ("./\\@".indexOf(each) >= 0) {
+                kinds[each] = JOINT | NOT_HEX;
+            } else if ("_-+$#%*~&!?^`".indexOf(each) >= 0) {
+                kinds[each] = NOT_HEX;
+            }
+        }
+        return kinds;
+    }
+
+    /** The kind of a character of a word; 0 for others. */
+    static int kind(char character) {
+        if (character < KINDS.length) {
+            return KINDS[character];
+        }
+        int type = Character.getType(character);
+        boolean isAccent = type == Character.NON_SPACING_MARK || type == Character.COMBINING_SPACING_MARK;
+        return Character.isLetter(character) || isAccent || type == Character.SURROGATE ? LETTER | NOT_HEX : 0;
+    }
+}

@@ -1,0 +1,139 @@
+package io.synap.logs.mining.pattern;
+
+import io.synap.logs.parse.KeywordSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds the header of a line that another logger has wrapped: a time of day and a level, among threads, loggers and ids in any
+ * order. It looks at one message alone, because such lines are often a part of a log. Stateless.
+ */
+final class NestedHeader {
+    private static final KeywordSet LEVELS =
+            new KeywordSet("trace debug info notice warn warning error severe fatal critical dbg inf wrn err");
+    private static final int CHARS_MAX = 400;
+    /** Before the time and the level are complete, such as a host and a program. */
+    private static final int WORDS_MAX = 2;
+
+    /** Network devices name each log statement by facility, severity and mnemonic: {@code %LINK-3-UPDOWN}. */
+    private static final Pattern CODE = Pattern.compile("%[A-Z][-\\w]{1,30}-[0-7]-\\w{1,40}+");
+
+    private NestedHeader() {}
+
+    /** The end of the message code that starts here; {@code from} if none does. */
+    static int codeEnd(String line, int from) {
+        if (!line.startsWith("%", from)) {
+            return from;
+        }
+        Matcher code = CODE.matcher(line).region(from, line.length());
+        return code.lookingAt() ? code.end() : from;
+    }
+
+    /** The message, after its code if the parser has taken that as a part of the header. */
+    static String withCode(String message, String body) {
+        int from = body.indexOf('%', 0, Math.clamp(body.length() - message.length(), 0, CHARS_MAX));
+        int to = codeEnd(body, from);
+        return to > from && body.startsWith(message, to + 2)
+                ? body.substring(from, to + 2 + message.length())
+                : message;
+    }
+
+    /** Where the message starts after such a header; {@code from} if there is none. */
+    static int end(String line, int from) {
+        int end = Math.min(line.length(), from + CHARS_MAX);
+        if (line.indexOf(':', from, end) < 0) {
+            return from;
+        }
+        int headerEnd = from;
+        boolean hasTime = false;
+        boolean hasLevel = false;
+        for (int next = from, words = 0; next < end && words <= WORDS_MAX; ) {
+            int start = next;
+            if (codeEnd(line, start) > start) {
+                return start;
+            }
+            int to = columnEnd(line, start, end);
+            for (next = to; next < end && VariableMasker.isBlank(line.charAt(next)); ) {
+                next++;
+            }
+            boolean isComplete = hasTime && (hasLevel || words == 0);
+            boolean isTime = hasTime(line, start, to);
+            boolean isLevel = !hasLevel && isLevel(line, start, to);
+            hasTime |= isTime;
+            hasLevel |= isLevel;
+            boolean isWord = !isLevel && isWord(line, start, to);
+            if (next == end
+                    || (isComplete
+                            && hasLevel
+                            && isWord
+                            && !line.startsWith("- ", next)
+                            && !followsDashes(line, start, to))) {
+                break;
+            }
+            words += isWord ? 1 : 0;
+            // A number or a name after the header can be the subject of the message.
+            boolean isDelimited = isTime || isLevel || "])-:|".indexOf(line.charAt(to - 1)) >= 0;
+            headerEnd = hasTime && (hasLevel || words == 0) && isDelimited ? next : headerEnd;
+        }
+        return headerEnd;
+    }
+
+    private static boolean followsDashes(String line, int from, int to) {
+        return line.startsWith("-- ", from - 3) && line.charAt(to - 1) == ':';
+    }
+
+    /** A column ends at a blank outside brackets. */
+    private static int columnEnd(String line, int from, int end) {
+        int next = from;
+        for (int depth = 0; next < end && (next == from || depth > 0 || line.charAt(next) > ' '); next++) {
+            depth += VariableMasker.nesting(line.charAt(next));
+        }
+        return next;
+    }
+
+    private static boolean hasTime(String line, int from, int to) {
+        for (int i = from + 2; i + 5 < to; i++) {
+            if (line.charAt(i) == ':' && line.charAt(i + 3) == ':') {
+                boolean isTime =
+                        line.charAt(i - 2) <= '2' && !line.startsWith(":", i + 6) && !line.startsWith(":", i - 3);
+                for (int digit = i - 2; digit < i + 6; digit += 3) {
+                    isTime &= Character.isDigit(line.charAt(digit)) && Character.isDigit(line.charAt(digit + 1));
+                }
+                return isTime && line.indexOf('=', from, i) < 0 && line.charAt(from) != '{' && to - i < 32;
+            }
+        }
+        return false;
+    }
+
+    /** It is in capitals or in brackets, or a letter before month and day. */
+    private static boolean isLevel(String line, int from, int to) {
+        int start = line.charAt(from) == '[' ? from + 1 : from;
+        int letters = start;
+        while (letters < to
+                && (Character.isUpperCase(line.charAt(letters))
+                        || (start > from && Character.isLetter(line.charAt(letters))))) {
+            letters++;
+        }
+        boolean isOfKlog = to - from == 5
+                && letters == from + 1
+                && "IWEF".indexOf(line.charAt(from)) >= 0
+                && line.charAt(letters) <= '1';
+        return isOfKlog
+                || (LEVELS.contains(line, start, letters)
+                        && (letters == to || "]: ".indexOf(line.charAt(letters)) >= 0));
+    }
+
+    /** Whether it can be a part of the message. */
+    private static boolean isWord(String line, int from, int to) {
+        char first = line.charAt(from);
+        if (!Character.isLetter(first)) {
+            return first == '"' || first == '{';
+        }
+        if (line.indexOf('.', from, to - 1) < 0) {
+            return to - from > 2 ? !KeywordSet.DATES.contains(line, from, to) : line.charAt(to - 1) != ',';
+        }
+        return line.indexOf('=', from, to) >= 0
+                || line.startsWith("Exception:", to - 10)
+                || line.startsWith("Error:", to - 6);
+    }
+}

@@ -1,0 +1,134 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds patterns that can come from the same log statement, whatever their lengths. A pattern is listed under the first two words of
+ * its statement. Confined to the miner's thread.
+ */
+final class SimilarPatternIndex {
+    private static final int BUCKETS = 512;
+    private static final int BUCKET_BYTES = 100;
+
+    // These bound the work for a message that was not seen before.
+    private static final int BUCKET_PATTERNS_MAX = 128;
+    private static final int DIFFS_MAX = 12;
+
+    /** Templates that differ in more words of the statement are not compared. */
+    private static final int MISSING_WORDS_MAX = 2;
+
+    /** In each, the pattern that was added or matched last is at the end. */
+    private final Map<Integer, List<LogPattern>> buckets = new HashMap<>();
+
+    private List<List<LogPattern>> bucketsOf(LogPattern pattern) {
+        TokenRoles roles = pattern.roles();
+        int fixed = 0;
+        for (long rest = roles.fixed(); rest != 0; rest &= rest - 1) {
+            fixed = 31 * fixed + LogMessageTokens.spelling(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
+        }
+        long plain = roles.text() & ~roles.names();
+        List<List<LogPattern>> own = new ArrayList<>(2);
+        for (long rest = plain != 0 ? plain : roles.words(); rest != 0 && own.size() < 2; rest &= rest - 1) {
+            int word = pattern.tokens()[Long.numberOfTrailingZeros(rest)];
+            own.add(buckets.computeIfAbsent(Math.floorMod(fixed + word, BUCKETS), _ -> new ArrayList<>(2)));
+        }
+        return own;
+    }
+
+    void add(LogPattern pattern) {
+        for (List<LogPattern> bucket : bucketsOf(pattern)) {
+            if (!bucket.remove(pattern) && bucket.size() == BUCKET_PATTERNS_MAX) {
+                bucket.removeFirst();
+            }
+            bucket.add(pattern);
+        }
+    }
+
+    /** To be called before its template changes. */
+    void remove(LogPattern pattern) {
+        bucketsOf(pattern).forEach(bucket -> bucket.remove(pattern));
+    }
+
+    void retain(Set<LogPattern> kept) {
+        buckets.values().forEach(bucket -> bucket.retainAll(kept));
+        buckets.values().removeIf(List::isEmpty);
+    }
+
+    long bytes() {
+        return (long) buckets.size() * BUCKET_BYTES;
+    }
+
+    /**
+     * The difference from a pattern of the same statement; null if there is none.
+     *
+     * @param isMessage whether it is a single message, which can also join a pinned pattern that need not change for it
+     */
+    @Nullable
+    TemplateDiff find(LogPattern pattern, boolean isMessage, PatternVariableHints hints) {
+        TemplateDiff best = null;
+        long[] likelyPlaces = SmallHashSets.NONE;
+        for (LogPattern each : candidates(pattern)) {
+            if (differFirstInOpposites(each.tokens(), pattern.tokens())) {
+                continue;
+            }
+            TemplateDiff diff = TemplateDiff.of(each, pattern, hints);
+            if (diff.isCertain() && diff.isCovered() && (isMessage || !each.isPinned())) {
+                return diff;
+            }
+            if (best == null && !each.isPinned() && (diff.isCertain() || diff.isLikely())) {
+                best = diff.isCertain() || SmallHashSets.indexOf(likelyPlaces, diff.places()) >= 0 ? diff : null;
+                likelyPlaces = SmallHashSets.with(likelyPlaces, diff.places(), DIFFS_MAX);
+            }
+        }
+        return best;
+    }
+
+    /** Saves the alignment of the many combinations that a message with states can have. */
+    private static boolean differFirstInOpposites(int[] one, int[] other) {
+        int first = one.length == other.length ? Arrays.mismatch(one, other) : -1;
+        return first >= 0
+                && WordClass.OPPOSITE.has(one[first])
+                && WordClass.OPPOSITE.has(other[first])
+                && !WordClass.LITERAL.has(one[first]);
+    }
+
+    /** The most similar ones first. */
+    private List<LogPattern> candidates(LogPattern pattern) {
+        TokenRoles own = pattern.roles();
+        List<LogPattern> found = new ArrayList<>();
+        int[] distances = new int[DIFFS_MAX + 1];
+        for (List<LogPattern> bucket : bucketsOf(pattern)) {
+            for (int i = bucket.size() - 1; i >= 0; i--) {
+                LogPattern each = bucket.get(i);
+                TokenRoles roles = each.roles();
+                int missing = Math.max(
+                        Long.bitCount(own.required() & ~roles.present()),
+                        Long.bitCount(roles.required() & ~own.present()));
+                if (missing > MISSING_WORDS_MAX
+                        || missing > Long.bitCount(own.present() & roles.present()) / 2
+                        || each == pattern) {
+                    continue;
+                }
+                int distance = missing * Long.SIZE + Long.bitCount(roles.present() & ~own.present());
+                int at = found.size();
+                while (at > 0 && distances[at - 1] > distance) {
+                    at--;
+                }
+                if (at < DIFFS_MAX && !found.contains(each)) {
+                    System.arraycopy(distances, at, distances, at + 1, DIFFS_MAX - at);
+                    distances[at] = distance;
+                    found.add(at, each);
+                    found.subList(Math.min(found.size(), DIFFS_MAX), found.size())
+                            .clear();
+                }
+            }
+        }
+        return found;
+    }
+}

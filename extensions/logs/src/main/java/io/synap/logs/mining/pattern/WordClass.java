@@ -1,0 +1,54 @@
+package io.synap.logs.mining.pattern;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** English words that have the same role in most logs. Each counts as it is written here, capitalized and in capitals. */
+enum WordClass {
+    /** Two of them at one position name different events, even if they look like values. */
+    OPPOSITE("""
+        true false yes no on off up down ok error success failure succeeded failed passed begin end start stop started stopped starting
+        stopping open close opened closed enable disable enabled disabled add remove added removed read write connected
+        disconnected accepted rejected allowed permitted denied allow deny pass block\
+        """),
+    /** Verbs, states and function words, which are rarely values. */
+    EVENT("""
+        an the is are was were be been has have had will would can could should must may does did do and or but if so as at by
+        for from to in into of out over under with without via before after while when until since than too already still
+        again now all any new old next last first only more less this that it its get got set put send sent receive create
+        delete update insert load save parse find found lost make made run done complete finish init exit shutdown restart
+        connect disconnect accept reject bind listen lock unlock acquire release register unregister flush sync commit abort
+        cancel retry skip check verify fetch allocate rename move copy reset resume pause join leave left hit miss login logout
+        request response reply input output timeout ready full empty slow busy idle high low min max successful successfully
+        available unavailable valid bad written\
+        """),
+    FAILURE("not cannot unable invalid error errors fail fails failed failure exception reason cause because"),
+    /** The next word is often a name. */
+    LABEL("""
+        user username account role group host hostname node server client peer interface device zone database db schema table
+        index column topic queue channel bucket namespace pod container service unit job task project tenant name named
+        module plugin package for from via by on in of\
+        """),
+    /** The value of such a key names the event. */
+    TYPE_KEY("event type subtype msg message"),
+    /** Values wherever they stand, and their units. */
+    LITERAL("true false null nil none unknown tcp udp ms bytes"),
+    SQL("SELECT INSERT UPDATE DELETE CREATE ALTER DROP BEGIN COMMIT ROLLBACK SET WITH");
+
+    @SuppressWarnings("ImmutableEnumChecker") // It is never written.
+    private final int[] spellings;
+
+    WordClass(String words) {
+        spellings = Stream.of(words.split("\\s+"))
+                .flatMap(word -> Stream.of(
+                        word, word.toUpperCase(Locale.ROOT), Character.toUpperCase(word.charAt(0)) + word.substring(1)))
+                .mapToInt(LogMessageTokens::spelling)
+                .sorted()
+                .toArray();
+    }
+
+    boolean has(int token) {
+        return LogMessageTokens.isWord(token) && Arrays.binarySearch(spellings, LogMessageTokens.spelling(token)) >= 0;
+    }
+}

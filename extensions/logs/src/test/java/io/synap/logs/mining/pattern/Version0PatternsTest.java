@@ -1,0 +1,71 @@
+package io.synap.logs.mining.pattern;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.logs.parse.LogStreamParser;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.parse.RawLogLine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The parser and the miner of version 0 wrote both resources: the stored patterns, with a split, a merge and a name, and the id that
+ * each line got afterwards. Never change them.
+ */
+class Version0PatternsTest {
+    private final PatternRegistryFixture project = new PatternRegistryFixture(1 << 24);
+
+    private static List<String> resource(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(Version0PatternsTest.class.getResourceAsStream(name))) {
+            return new String(in.readAllBytes(), UTF_8).lines().toList();
+        }
+    }
+
+    @BeforeEach
+    void restore() throws IOException {
+        for (String line : resource("version0-patterns.jsonl")) {
+            byte[] stored = line.getBytes(UTF_8);
+            project.stored.put(StoredPattern.readHead(stored).id(), stored);
+        }
+        project.crash();
+    }
+
+    private LogPatternRegistry.Mined add(String line) {
+        long now = PatternRegistryFixture.NOW;
+        ParsedLogEntry entry = new LogStreamParser("")
+                .parse(List.of(RawLogLine.of(line)), ZoneOffset.UTC, now)
+                .getFirst();
+        return project.registry.add(entry.message(), now, now, "info", entry.body());
+    }
+
+    @Test
+    void linesThatMatchedAStoredPatternKeepItsIdAndTemplate() throws IOException {
+        List<String> templates = List.copyOf(project.counts().keySet());
+        for (int restarts = 0; restarts < 2; restarts++) {
+            PatternRegistryFixture.NAMES.forEach(name -> add("dropped zone=" + name + " port=1"));
+            for (String row : resource("version0-lines.tsv")) {
+                String[] idAndLine = row.split("\t", 2);
+                assertThat(add(idAndLine[1]).id()).as(row).isEqualTo(idAndLine[0]);
+            }
+            project.restart();
+        }
+        assertThat(project.counts().keySet()).containsAll(templates).hasSize(templates.size() + 1);
+    }
+
+    @Test
+    void reminingRegroupsAndRedirectsTheId() {
+        String message = "\"GET /cart HTTP/1.1\" 502 7";
+        String stored = project.add(message);
+
+        project.registry.reset();
+        project.registry.addAgain(stored, message, 1, 1, "error", message);
+
+        assertThat(project.details(stored).path("template").asText()).isEqualTo("\"GET /cart\" 5xx <*>");
+    }
+}
