@@ -76,8 +76,8 @@ final class RuleBasedAnswer {
         String subject = change.exception() != null
                 ? change.exception()
                 : finding.template() != null ? finding.template() : change.route();
-        text.append("\n" + number + ". " + finding.title() + " in " + line(change.service())
-                        + (subject == null ? "" : ": " + line(subject)))
+        text.append("\n" + number + ". " + (subject == null ? "" : line(subject) + " - ") + finding.title() + " in "
+                        + line(change.service()))
                 .append("\nWhat happened: From " + time(finding.fromMs())
                         + (change.resolutionMs() > 1000
                                 ? " (to within " + AnomalyTextFormat.duration((double) change.resolutionMs()) + ")"

@@ -62,7 +62,7 @@ class IncidentReportTest {
                         .path("answer")
                         .asText())
                 .startsWith("An incident began at 2026-03-01T10:15:00Z")
-                .containsPattern("1\\. First appearance .*: OSError: No space left")
+                .containsPattern("1\\. OSError: No space left.* First appearance")
                 .contains("Origin: shop.py in add")
                 .doesNotContain("KeyError", "hunter2x");
         assertThat(server.post(analyses.path("/explain"), "{\"preview\":true}")

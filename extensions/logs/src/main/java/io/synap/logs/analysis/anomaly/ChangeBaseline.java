@@ -190,6 +190,14 @@ final class ChangeBaseline {
                 2 * service.timeline(Signal.ROUTINE, "").count() > own.count() ? own.first() : startMillis);
     }
 
+    /** Whether records came steadily before and during a rise. */
+    boolean isContinuous(Rise rise) {
+        SignalTimeline around = all.slice(rise.from() - LOOP_MILLIS, rise.to());
+        return around.count() > 0
+                && around.first() <= rise.from() - RateRiseScan.BASELINE_MILLIS_MIN
+                && around.typicalPauseMillis() <= 2 * RESTART_MILLIS_MAX;
+    }
+
     boolean isOngoing(SignalTimeline events) {
         return (double) (endMillis - events.last()) <= Math.max(SETTLING_MILLIS, 3 * events.typicalPauseMillis());
     }

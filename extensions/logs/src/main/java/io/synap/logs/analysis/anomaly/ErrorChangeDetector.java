@@ -64,7 +64,10 @@ final class ErrorChangeDetector {
         for (Rise rise : baseline.rises(events, startMillis, traffic, false)) {
             SignalChange change = change(series, role, rise);
             change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.persists(rise);
-            found.add(change);
+            // In a log that consists of bursts, one more burst of an info message says nothing.
+            if (series.level != LogEntryLevel.INFO || baseline.isContinuous(rise)) {
+                found.add(change);
+            }
         }
         SignalTimeline unexcused = role.isCrash() ? events : baseline.withoutRestarts(events);
         if (found.isEmpty() && role.isFailure() && unexcused.count() > 0 && isRareButNew(series, role, unexcused)) {
@@ -77,6 +80,9 @@ final class ErrorChangeDetector {
     private boolean isRareButNew(SignalSeries series, CausalRole role, SignalTimeline events) {
         double calmMillis = (double) (events.first() - startMillis);
         if (calmMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
+            return false;
+        }
+        if (series.level == LogEntryLevel.INFO && !baseline.isContinuous(new Rise(events, 0, 0))) {
             return false;
         }
         if (role == CausalRole.FATAL_FAULT) {
