@@ -15,6 +15,8 @@ final class LinePattern {
     static final int SLOTS = 129;
 
     private static final int DEPTH_MAX = 8;
+private static final int MARKS_MAX = 2;
+private static final String RAREST_FIRST = "|#<{@\"YVG(=[/,-:";
 
     enum NodeType {
         ANY,
@@ -60,7 +62,9 @@ final class LinePattern {
 
     final Node start;
     /** The longest text that every matching line contains. */
-    final String required;
+    private final String required;
+    /** The rarest characters that every matching line contains. */
+    private final char[] marks;
 
     private final String source;
     private int at;
@@ -73,13 +77,33 @@ final class LinePattern {
             throw malformed("%( is missing");
         }
         String longest = "";
+        StringBuilder texts = new StringBuilder();
         for (Node each : nodes) {
-            longest = each.type == NodeType.TEXT && each.text.length() > longest.length() ? each.text : longest;
+            if (each.type == NodeType.TEXT) {
+                longest = each.text.length() > longest.length() ? each.text : longest;
+                texts.append(each.text);
+            }
         }
-        required = longest;
+        required = longest.length() > 1 ? longest : "";
+        StringBuilder rarest = new StringBuilder();
+        for (int i = 0; i < RAREST_FIRST.length() && rarest.length() < MARKS_MAX; i++) {
+            String mark = RAREST_FIRST.substring(i, i + 1);
+            rarest.append(texts.indexOf(mark) >= 0 ? mark : "");
+        }
+        marks = rarest.toString().toCharArray();
         Node end = new Node(NodeType.END, "");
-        Arrays.fill(end.first, 0, ' ' + 1, true);
+        end.first[0] = true;
         start = link(nodes, end);
+    }
+
+    /** A test that is much faster than a match, and excludes most lines of other formats. */
+    boolean mayMatch(String line) {
+        for (char each : marks) {
+            if (line.indexOf(each) < 0) {
+                return false;
+            }
+        }
+        return required.isEmpty() || line.contains(required);
     }
 
     static int slot(String line, int index) {

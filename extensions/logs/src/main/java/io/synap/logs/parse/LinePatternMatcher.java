@@ -20,9 +20,6 @@ final class LinePatternMatcher {
     private final List<Capture> captures = new ArrayList<>();
 
     private String line = "";
-    /** Empty once it was found in the line. */
-    private String required = "";
-
     private long steps;
 
     LinePatternMatcher(TimestampParser times) {
@@ -35,8 +32,13 @@ final class LinePatternMatcher {
     }
 
     boolean matches(LogFormat format, LinePattern pattern, String text) {
+        return pattern.mayMatch(text)
+                && (matchesExactly(format, pattern, text)
+                        || (!text.isEmpty() && text.charAt(text.length() - 1) <= ' ' && matchesExactly(format, pattern, text.stripTrailing())));
+    }
+
+    private boolean matchesExactly(LogFormat format, LinePattern pattern, String text) {
         line = text;
-        required = pattern.required;
         steps = STEPS + (long) STEPS_PER_CHAR * text.length();
         if (!captures.isEmpty()) {
             captures.clear();
@@ -93,9 +95,9 @@ final class LinePatternMatcher {
     /** The end of the node's value, if the rest of the pattern matches too; else -1. */
     private int matchValue(LogFormat format, Node node, int at) {
         return switch (node.type) {
-            case END, TEXT, BLANKS -> charged(at, CharScanner.blanksEnd(line, at)) == line.length() ? at : -1;
+            case END, TEXT, BLANKS -> at == line.length() ? at : -1;
             case ANY ->
-                node.next.type == NodeType.END ? line.length() : hasRequired() ? shortest(format, node, at) : -1;
+                node.next.type == NodeType.END ? line.length() : shortest(format, node, at);
             case WORD -> shortest(format, node, at + 1);
             case BRANCH, ONE_OF -> alternative(format, node, at);
             case AHEAD -> rest(format, node, at);
@@ -128,25 +130,28 @@ final class LinePatternMatcher {
                 : CharScanner.isLetter(before) && CharScanner.isLetter(line.charAt(at));
     }
 
-    private boolean hasRequired() {
-        steps = line.contains(required) ? steps : 0;
-        required = "";
-        return steps > 0;
-    }
-
     private int shortest(LogFormat format, Node node, int from) {
-        boolean[] follows = node.next.first;
         int stop = node.type == NodeType.WORD ? ' ' : -1;
         for (int end = from; end <= line.length() && --steps > 0; end++) {
-            int slot = LinePattern.slot(line, end);
-            if (follows[slot] && match(format, node.next, end)) {
+            end = charged(end, nextCandidate(line, end, node.next.first, stop));
+            if (match(format, node.next, end)) {
                 return end;
             }
-            if (slot <= stop) {
+            if (CharScanner.at(line, end) <= stop) {
                 break;
             }
         }
         return -1;
+    }
+
+    private static int nextCandidate(String line, int from, boolean[] follows, int stop) {
+        for (int at = from; at < line.length(); at++) {
+            char each = line.charAt(at);
+            if (each <= stop || follows[Math.min(each, LinePattern.SLOTS - 1)]) {
+                return at;
+            }
+        }
+        return line.length();
     }
 
     private int alternative(LogFormat format, Node node, int at) {

@@ -39,6 +39,8 @@ final class LogEntryBuilder {
     boolean isBare;
     /** Whether the level may only tell standard output from standard error, so that one in the text wins. */
     boolean isLevelOfOutput;
+    /** Whether the time is a time of day after other columns, which can hold its date. */
+    boolean lacksDate;
     /** Whether no header was found in the line, even by a search. */
     boolean isHeadless;
     /** Whether its format writes each entry as one line, as JSON and access logs do. */

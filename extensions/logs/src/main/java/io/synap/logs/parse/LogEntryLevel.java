@@ -21,7 +21,7 @@ public enum LogEntryLevel {
             + " fatal ftl fata critical crit alert emerg emergency panic dpanic f");
 
     /** Seldom a level, so they count only where one is expected. */
-    private static final KeywordSet RARE_WORDS = new KeywordSet("trac tra verb trace1 trace2, deb dbg1 dbg2,"
+    private static final KeywordSet RARE_WORDS = new KeywordSet("trac tra verb trace1 trace2, deb debg dbg1 dbg2,"
             + " noti notic ntc success normal informat, warni wrng war wng, errr fail failure exception,"
             + " fat fatl crt cri criti emer emg alrt pnc");
 

@@ -46,7 +46,7 @@ final class LogFormatDetector {
         String plain = CharScanner.withoutColours(CharScanner.at(text, 0) == '\uFEFF' ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
         entryBuilder.ownFormats = own;
-        LogFormat format = own.find(entryBuilder.message, matcher, times);
+        LogFormat format = own.find(entryBuilder.message, -1, matcher);
         if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, times, true)) {
             containers.unwrap(entryBuilder);
         }
@@ -57,8 +57,8 @@ final class LogFormatDetector {
     boolean isPaddedHeader(String line) {
         return CharScanner.at(line, 0) <= ' '
                 && CharScanner.isDigit(CharScanner.at(line, CharScanner.blanksEnd(line, 0)))
-                && (own.find(line, matcher, times) != null
-                        || LogFormatTable.FORMATS.find(line, matcher, times) != null);
+                && (own.find(line, -1, matcher) != null
+                        || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
     /** Whether the line is JSON or starts with a time, other than the one that an entry of a block format still lacks. */
@@ -74,7 +74,7 @@ final class LogFormatDetector {
         if (matcher.matches(format, entryStart, line)) {
             return true;
         }
-        LogFormat other = own.find(line, matcher, times);
+        LogFormat other = own.find(line, -1, matcher);
         return other != null && !other.equals(format);
     }
 
@@ -91,8 +91,8 @@ final class LogFormatDetector {
     }
 
     /** Whether one of the formats has a pattern for the message. */
-    private boolean readDefined(LogFormats formats, LogEntryBuilder entryBuilder) {
-        LogFormat format = formats.find(entryBuilder.message, matcher, times);
+    private boolean readDefined(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
+        LogFormat format = formats.find(entryBuilder.message, timeEnd, matcher);
         boolean isLine = entryBuilder.isLine();
         if (format == null || (format.isBuiltIn && format.isMultiline() && !isLine)) {
             return false;
@@ -188,7 +188,7 @@ final class LogFormatDetector {
             headerEnd = LogHeaderSearch.level(line, entryBuilder);
         }
         boolean hasLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
-        if (!(hasLevel && (entryBuilder.isOneLine || entryBuilder.isDefined))
+        if (!(hasLevel && entryBuilder.isOneLine)
                 && entryBuilder.field("status").isEmpty()) {
             LogEntryLevel ofStatus = HttpRequestFields.find(hasLevel ? entryBuilder.message : line, entryBuilder);
             if (!hasLevel && ofStatus != LogEntryLevel.UNKNOWN) {
@@ -208,8 +208,14 @@ final class LogFormatDetector {
             // After a level that starts the line, a sentence can name any time.
             boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.isHeadless);
             entryBuilder.timeNanos = isOfMessage ? 0 : entryBuilder.timeNanos;
+if (timeEnd == 0 && line.contains("time")) {
+entryBuilder.time(LogHeaderSearch.namedTime(line, times), true);
+}
             headerEnd = Math.max(headerEnd, timeEnd);
         } else {
+if (entryBuilder.lacksDate) {
+LogHeaderSearch.time(line, entryBuilder, times);
+}
             isHeaded |= headers.hasOnlyLateHeaders();
             // The message stays, because stored patterns depend on it.
             headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
@@ -249,13 +255,16 @@ final class LogFormatDetector {
     private boolean readKnown(LogEntryBuilder entryBuilder) {
         for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.isSubstitute; depth++) {
             String line = entryBuilder.message;
-            if (readDefined(own, entryBuilder)
+            if (readDefined(own, -1, entryBuilder)
                     || (entryBuilder.isLine() && directives.read(line, entryBuilder, times))) {
                 return true;
             }
+            if (!entryBuilder.isLine() && isSentence(line)) {
+return true;
+}
             // The kernel's audit log looks like logfmt.
             if ((line.startsWith("type=") || line.startsWith("node="))
-                    && readDefined(LogFormatTable.FORMATS, entryBuilder)) {
+                    && readDefined(LogFormatTable.FORMATS, -1, entryBuilder)) {
                 return true;
             }
             if (LogfmtParser.read(line, 0, entryBuilder, times, true)) {
@@ -272,19 +281,34 @@ final class LogFormatDetector {
                     && applySyslog(SyslogMessage.ofFile(line, times, columns.end(0), host), entryBuilder)) {
                 continue;
             }
-            if ((!columns.is(0, Kind.TIME)
-                            && !columns.is(0, Kind.LEVEL)
-                            && AccessLogParser.read(line, entryBuilder, times))
-                    || readDefined(LogFormatTable.FORMATS, entryBuilder)) {
+            // Access logs are the largest, so they skip the table unless a header can stand before the client.
+boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
+boolean mayBeAccess = !columns.is(0, Kind.TIME);
+if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, times))
+                    || readDefined(LogFormatTable.FORMATS, mayBeAccess ? -1 : timeEnd(line), entryBuilder)) {
                 return true;
             }
             if (Log4jLayoutParser.read(columns, entryBuilder)) {
                 readFields(entryBuilder);
                 return true;
             }
-            return (columns.is(0, Kind.LEVEL) && AccessLogParser.read(line, entryBuilder, times)) || depth > 0;
+            return (mayBeAccess && mayHaveHeader && AccessLogParser.read(line, entryBuilder, times)) || depth > 0;
         }
         return true;
+    }
+
+    /** Most messages start with two words, and no nested format does. */
+    private static boolean isSentence(String message) {
+        int first = CharScanner.lettersEnd(message, 0);
+        if (first == 0 || CharScanner.at(message, first) != ' ') {
+            return first == message.length();
+        }
+        int second = CharScanner.lettersEnd(message, first + 1);
+        return CharScanner.at(message, first + 1) >= 'a' && CharScanner.at(message, second) <= ' ';
+    }
+
+    private int timeEnd(String line) {
+        return line.startsWith("[") ? -1 : Math.max(times.scan(line, 0), EpochTime.end(line, 0));
     }
 
     private boolean applySyslog(@Nullable SyslogMessage syslog, LogEntryBuilder entryBuilder) {
@@ -293,7 +317,8 @@ final class LogFormatDetector {
         }
         host = syslog.host();
         entryBuilder.syslog = syslog;
-        entryBuilder.isOneLine = true;
+        boolean isTagLevel = LogEntryLevel.ofWord(syslog.app(), 0, syslog.app().length()) != LogEntryLevel.UNKNOWN;
+        entryBuilder.isOneLine = !isTagLevel;
         entryBuilder.format("syslog");
         entryBuilder.message = syslog.message().stripLeading();
         entryBuilder.logger = syslog.app();
@@ -303,9 +328,9 @@ final class LogFormatDetector {
         if (syslog.priority() >= 0) {
             entryBuilder.syslogSeverity(syslog.priority() % 8);
             entryBuilder.field("facility", FACILITIES.get(syslog.priority() / 8));
-        } else if (syslog.app().startsWith("%") || syslog.app().contains(" ")) {
-            // Cisco has the severity in its tag, and BusyBox before it.
-            LogHeaderSearch.level(syslog.app(), entryBuilder);
+        } else if (syslog.app().startsWith("%") || syslog.app().contains(" ") || isTagLevel) {
+            // Cisco has the severity in its tag, BusyBox before it, and some programs instead of it.
+            LogHeaderSearch.level(syslog.app() + ":", entryBuilder);
         }
         entryBuilder.fieldIfAny("host", syslog.host());
         entryBuilder.fieldIfAny("app", syslog.app());

@@ -95,11 +95,14 @@ public final class LogFormats {
         return may;
     }
 
-    /** The format of a first line, whose values the matcher then has. */
+    /**
+     * The format of a first line, whose values the matcher then has.
+     *
+     * @param timeEnd of the time that starts the line; -1 if none does. Only the built-in formats need it
+     */
     @Nullable
-    LogFormat find(String line, LinePatternMatcher matcher, TimestampParser times) {
-        int timeEnd = isBuiltIn ? Math.max(times.scan(line, 0), EpochTime.end(line, 0)) : -1;
-        LogFormat[] candidates = timeEnd < 0
+    LogFormat find(String line, int timeEnd, LinePatternMatcher matcher) {
+        LogFormat[] candidates = timeEnd < 0 || !isBuiltIn
                 ? byFirst[LinePattern.slot(line, 0)]
                 : afterTime[LinePattern.slot(line, CharScanner.blanksEnd(line, timeEnd))];
         for (LogFormat each : candidates) {

@@ -16,10 +16,29 @@ final class LogHeaderSearch {
     /** These name a level only in a column of their own. */
     static final KeywordSet AMBIGUOUS = new KeywordSet("log config note fine alert verbose silly");
 
+    /** The layouts that {@link TimestampParser} does not detect. They count at the start of a line. */
+    private static final TimeLayout[] RARE_LAYOUTS = {
+        new TimeLayout("%Y年%m月%d日 %T"), new TimeLayout("%Y_%m_%d_%H_%M_%S"), new TimeLayout("%d%b%Y %T.%f"),
+        new TimeLayout("%d%b%Y %T"), new TimeLayout("%d-%b %H:%M "), new TimeLayout("%I:%M%p ")
+    };
+
+    private static final String[] TIME_KEYS = {"timestamp\":\"", "time\":\"", "timestamp=", "time="};
+
     private LogHeaderSearch() {}
 
     /** Gives the first time of the line to the builder. Returns its end if no message stands before it, and else 0. */
     static int time(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+        int first = line.startsWith("[") ? 1 : 0;
+        int digitsEnd = CharScanner.digitsEnd(line, first);
+        if (digitsEnd > first && digitsEnd - first <= 4 && " .,".indexOf(CharScanner.at(line, digitsEnd)) < 0) {
+            for (TimeLayout each : RARE_LAYOUTS) {
+                long nanos = each.nanos(line, first, times);
+                if (nanos != 0) {
+                    entryBuilder.time(nanos, true);
+                    return each.end(line, first);
+                }
+            }
+        }
         int limit = Math.min(line.length(), 2 * HEADER_CHARS_MAX);
         int words = 0;
         for (int at = 0; at < limit && words < 2 * WORDS_MAX; ) {
@@ -28,7 +47,7 @@ final class LogHeaderSearch {
             int end = next == at ? -1 : times.scan(line, at);
             boolean hasDate = times.shape() != TimestampParser.Shape.NO_DATE;
             if (end > 0 && (hasDate || (words < 2 && at < DATE_CHARS_MAX && isClock(line, at, end)))) {
-                entryBuilder.time(times.nanos(), times.isExact());
+                entryBuilder.time(times.nanos(), true);
                 return words < 2 ? end : 0;
             }
             end = isNumber && words == 0 && !CharScanner.isLetter(before(line, at)) ? EpochTime.end(line, at) : -1;
@@ -38,6 +57,21 @@ final class LogHeaderSearch {
             }
             words += !isNumber && isPlainWord(line, at, next) ? 1 : 0;
             at = Math.max(next, at + 1);
+        }
+        return 0;
+    }
+
+    /** The time that a key names, anywhere in the line; 0 if there is none. */
+    static long namedTime(String line, TimestampParser times) {
+        for (String key : TIME_KEYS) {
+            int at = line.indexOf(key);
+            int value = at + key.length();
+            if (at > 0
+                    && " \t\",;|".indexOf(line.charAt(at - 1)) >= 0
+                    && times.scan(line, line.startsWith("\"", value) ? value + 1 : value) > 0
+                    && times.shape() != TimestampParser.Shape.NO_DATE) {
+                return times.nanos();
+            }
         }
         return 0;
     }
@@ -137,7 +171,7 @@ final class LogHeaderSearch {
             return isUpper && words <= 1 && (isEnclosed || leads || isColumn);
         }
         if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
-            boolean isApart = before == ' ' && (after == ' ' || after == ':' || after == '[');
+            boolean isApart = before == ' ' && !(CharScanner.isLetter(opening) && line.startsWith("ALERT", from)) && (after == ' ' || after == ':' || after == '[');
             return words == 0 && (isUpper ? isEnclosed || isApart : isEnclosed && !AMBIGUOUS.contains(line, from, to));
         }
         if (isEnclosed) {
@@ -182,4 +216,80 @@ final class LogHeaderSearch {
             entryBuilder.message = line.substring(start);
         }
     }
+
+/**
+ * Learns a level that no single line proves. If almost all lines of a program have a level word after the same character, and
+ * these words differ, then they are the levels. Confined to one thread.
+ */
+static final class LevelPositionLearner {
+    private static final int LINES_MIN = 8;
+    /** Only so many lines of each period are examined, because many programs have no levels. */
+    private static final int SAMPLE_LINES = 128;
+
+    private static final int PERIOD_LINES = 8_192;
+
+    private int lines;
+    /** The character before the word in most lines, and by how many lines it leads; see Boyer and Moore's vote. */
+    private char leader;
+
+    private int lead;
+    private boolean hasInfo;
+    private boolean hasOther;
+    /** The leader of the last sample that has proved one; else 0. */
+    private char learned;
+
+    /** Takes the first line of an entry whose level is unknown. */
+    void learn(String line) {
+        if (lines == PERIOD_LINES) {
+            lines = 0;
+            lead = 0;
+        }
+        if (++lines > SAMPLE_LINES) {
+            return;
+        }
+        int start = firstWord(line);
+        char before = markBefore(line, start);
+        leader = lead == 0 ? before : leader;
+        lead += before == leader ? 1 : -1;
+        if (start >= 0 && before == leader) {
+            boolean isInfo = levelAt(line, start) == LogEntryLevel.INFO;
+            hasInfo |= isInfo;
+            hasOther |= !isInfo;
+        }
+        if (lines >= LINES_MIN) {
+            learned = hasInfo && hasOther && lead * 4 >= lines * 3 ? leader : 0;
+        }
+    }
+
+    LogEntryLevel level(String line) {
+        int start = learned == 0 ? -1 : firstWord(line);
+        return start >= 0 && markBefore(line, start) == learned ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
+    }
+
+    private static char markBefore(String line, int start) {
+        return start < 0 ? 0 : start == 0 ? ' ' : (char) Math.max(' ', line.charAt(start - 1));
+    }
+
+    private static LogEntryLevel levelAt(String line, int start) {
+        return LogEntryLevel.ofAnyWord(line, start, CharScanner.lettersEnd(line, start));
+    }
+
+    /** The start of the first word that can be a level; -1 if there is none. */
+    private static int firstWord(String line) {
+        for (int at = 0; at < Math.min(line.length(), HEADER_CHARS_MAX); at++) {
+            int end = CharScanner.lettersEnd(line, at);
+            boolean isLetterAlone = end == at + 1
+                    && "DIWEF".indexOf(line.charAt(at)) >= 0
+                    && !CharScanner.isDigit(markBefore(line, at))
+                    && !CharScanner.isDigit(CharScanner.at(line, end));
+            if ((isLetterAlone || end - at > 2)
+                    && LogEntryLevel.ofWord(line, at, end) != LogEntryLevel.UNKNOWN
+                    && !AMBIGUOUS.contains(line, at, end)) {
+                return at;
+            }
+            at = end;
+        }
+        return -1;
+    }
+}
 }

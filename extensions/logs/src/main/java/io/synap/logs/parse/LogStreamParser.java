@@ -135,22 +135,37 @@ public final class LogStreamParser {
             if (!each.isRest) {
                 each.output.formats.finish(each.draft);
                 each.output.count(each.draft);
+if (lacksLevel(each)) {
+each.output.levels.learn(programLine(each, lines));
+}
             }
         }
         List<ParsedLogEntry> parsed = new ArrayList<>(started.size());
         for (int i = 0; i < started.size(); ) {
+            Started head = started.get(i);
+            LogEntryBuilder draft = head.draft;
+            if (lacksLevel(head)) {
+                draft.level = head.output.levels.level(programLine(head, lines));
+            }
             int next = afterMessage(started, i);
-            LogEntryBuilder draft = started.get(i).draft;
             if (draft.message.isEmpty()) {
                 boolean isJoined = draft.secondLine.isEmpty() && next > i + 1;
-                draft.message = (isJoined ? started.get(i + 1).draft.unknownLine : draft.secondLine).strip();
+                draft.message = (isJoined ? programLine(started.get(i + 1), lines) : draft.secondLine).strip();
             }
-            parsed.add(entry(started.get(i), lines, next < started.size() ? started.get(next).line : lines.size()));
+            parsed.add(entry(head, lines, next < started.size() ? started.get(next).line : lines.size()));
             i = next;
         }
         formats.clear();
         containers.values().forEach(each -> each.formats.clear());
         return parsed;
+    }
+
+    private static boolean lacksLevel(Started entry) {
+        return entry.draft.level == LogEntryLevel.UNKNOWN && !entry.isRest && !entry.draft.isHeadless;
+    }
+
+    private static String programLine(Started entry, List<RawLogLine> lines) {
+        return entry.draft.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.draft.unknownLine;
     }
 
     /** The index after the lines without a header that continue the message of an entry. A failure never hides in a harmless entry. */

@@ -20,7 +20,7 @@ public final class MultilineDetector {
         PYTHON_ENDED
     }
 
-    private static final List<String> CONTINUATIONS = List.of(
+    private static final String[] CONTINUATIONS = {
             "Caused by:",
             "During handling of the above exception",
             "The above exception was the direct cause",
@@ -35,7 +35,7 @@ public final class MultilineDetector {
             "[previous exception]",
             "--- End of ",
             "runtime stack:",
-            "[signal SIG");
+            "[signal SIG"};
 
     /** The drivers of Python add these to the message of an exception. */
     private static final String[] SQL_DETAILS = {
@@ -143,8 +143,9 @@ public final class MultilineDetector {
     }
 
     private static boolean startsWithAny(String line, String[] starts) {
+        char first = CharScanner.at(line, 0);
         for (String each : starts) {
-            if (line.startsWith(each)) {
+            if (each.charAt(0) == first && line.startsWith(each)) {
                 return true;
             }
         }
@@ -227,11 +228,9 @@ public final class MultilineDetector {
         if (line.charAt(0) == '#' && CharScanner.isDigit(CharScanner.at(line, 1))) {
             return state == State.CONTINUED;
         }
-        for (String each : CONTINUATIONS) {
-            if (line.startsWith(each)) {
-                return true;
-            }
-        }
+if (startsWithAny(line, CONTINUATIONS)) {
+return true;
+}
         return switch (state) {
             case FIRST_LINE -> isException(line);
             case PYTHON_FRAMES -> nameEnd(line) > 0;

@@ -1,5 +1,6 @@
 package io.synap.logs.parse;
 
+import io.synap.logs.parse.LogHeaderSearch.LevelPositionLearner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ final class ProgramOutput {
     private static final int HEADLESS_RATIO_MAX = 8;
 
     final MultilineDetector entries = new MultilineDetector();
+    final LevelPositionLearner levels = new LevelPositionLearner();
     final LogFormatDetector formats;
     /** The fields that a continuation inherits. */
     final LogEntryBuilder last = new LogEntryBuilder("");

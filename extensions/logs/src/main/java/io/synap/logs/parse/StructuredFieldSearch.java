@@ -84,6 +84,9 @@ final class StructuredFieldSearch {
             }
             addLevel(role, value, role == LEVEL ? rank + 2 : rank);
         }
+        if (role == LEVEL && levelRank == 0 && key.contains("syslog")) {
+            level = LogEntryLevel.of(value);
+        }
         int rankAsMessage = role == MESSAGE ? rank + 2 : role == TEXT || key.endsWith("escription") ? rank : 0;
         if (rankAsMessage > messageRank && (role == MESSAGE || value.contains(" ")) && !value.startsWith("[{")) {
             message = value;
@@ -103,8 +106,8 @@ final class StructuredFieldSearch {
         boolean isNamed = role == KIND || role == STATUS || role == TEXT;
         boolean mayBeLevel = value.length() > 2 ? isNamed || isUpper : role == KIND && isUpper;
         LogEntryLevel found = role == LEVEL
-                ? LogEntryLevel.ofAnyWord(value, 0, value.length())
-                : mayBeLevel && !value.equalsIgnoreCase("alert")
+                ? LogEntryLevel.ofAnyWord(value, value.lastIndexOf('_') + 1, value.length())
+                : mayBeLevel && !LogHeaderSearch.AMBIGUOUS.contains(value, 0, value.length())
                         ? LogEntryLevel.ofWord(value, 0, value.length())
                         : LogEntryLevel.UNKNOWN;
         if (found != LogEntryLevel.UNKNOWN && rank > levelRank) {

@@ -148,6 +148,7 @@ final class StructuredLogFields {
     boolean applyTo(
             LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage, boolean searchesMessage) {
         boolean isLine = entryBuilder.isLine();
+long outerNanos = entryBuilder.timeNanos;
         applyKnown(entryBuilder, times, takesMessage);
         if (!takesMessage) {
             return false;
@@ -173,6 +174,8 @@ final class StructuredLogFields {
         if (needsMessage || entryBuilder.timeNanos == 0 || entryBuilder.level == LogEntryLevel.UNKNOWN) {
             hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
         }
+        // Such fields can be a body that a message quotes.
+        entryBuilder.isHeadless |= isLine && entryBuilder.level == LogEntryLevel.UNKNOWN && entryBuilder.timeNanos == outerNanos && format == null;
         return hasMessage;
     }
 
@@ -214,6 +217,17 @@ final class StructuredLogFields {
                 && Math.abs(line.getBytes(UTF_8).length - SPLIT_BYTES) <= 16;
     }
 
+    private String withClock(String date) {
+        if (date.length() == "2026-03-01".length() && date.charAt(4) == '-') {
+            for (String each : others.fields().values()) {
+                if (CharScanner.at(each, 2) == ':' && CharScanner.at(each, 5) == ':' && CharScanner.at(each, 8) != ':') {
+                    return date + " " + each;
+                }
+            }
+        }
+        return date;
+    }
+
     /** The date and the offset of a time of day can be fields of their own. */
     private String withDate(String clock) {
         String date = others.field("date") + others.field("Date");
@@ -237,12 +251,12 @@ final class StructuredLogFields {
                 return takesMessage;
             }
             case TIME -> {
-                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : value);
+                long nanos = times.parse(CharScanner.at(value, 2) == ':' ? withDate(value) : withClock(value));
                 entryBuilder.time(nanos, times.isExact());
                 return nanos != 0;
             }
             case LEVEL -> {
-                LogEntryLevel level = LogEntryLevel.of(value);
+                LogEntryLevel level = LogEntryLevel.of(CharScanner.withoutColours(value));
                 entryBuilder.level(level);
                 if (field.known.name.equals("PRIORITY")
                         && value.length() == 1

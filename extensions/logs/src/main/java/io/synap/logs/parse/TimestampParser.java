@@ -40,6 +40,7 @@ public final class TimestampParser {
     static final char NARROW_BLANK = '\u202F';
 
     private static final String[] GAPS = {"::", " - ", " -- ", " at ", " @ ", " | ", "] [", "][", "\",\"", "  ", ", "};
+    private static final KeywordSet ORDINALS = new KeywordSet("st nd rd th");
     private static final int NONE = TimeZoneOffsets.NONE;
     private static final int WEEKDAYS = 12;
     private static final int DAY_SECONDS = 86_400;
@@ -106,9 +107,9 @@ public final class TimestampParser {
             offsetSeconds = 0;
             return epoch;
         }
-        // The name of a region can follow the offset.
+        // The name of a zone, or Go's monotonic clock, can follow the offset.
         int end = scan(value, 0);
-        if (end == value.length() || (end > 0 && value.charAt(end) == '[' && value.endsWith("]"))) {
+        if (end == value.length() || (end > 0 && (value.startsWith(" m=", end) || value.startsWith(" (", end) || (value.charAt(end) == '[' && value.endsWith("]"))))) {
             return nanos();
         }
         start(value, 0);
@@ -261,6 +262,7 @@ public final class TimestampParser {
         skip(' ');
         int count = digits();
         day = number;
+        next += ORDINALS.contains(text, next, CharScanner.lettersEnd(text, next)) ? 2 : 0;
         int end = next;
         skip(',');
         year = (skip(' ') || skip('-') || skip('/')) && digits() == 4 ? number : NONE;
@@ -366,7 +368,7 @@ public final class TimestampParser {
         int minute;
         int second = 0;
         char mark = peek();
-        if (count == 6 && shape == Shape.COMPACT) {
+        if (count == 6 && (shape == Shape.COMPACT || shape == Shape.ISO_WITH_T)) {
             hour = number / 10_000;
             minute = number / 100 % 100;
             second = number % 100;
