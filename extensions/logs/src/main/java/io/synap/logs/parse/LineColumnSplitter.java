@@ -174,9 +174,12 @@ final class LineColumnSplitter {
         for (int i = 0; i < columns; i++) {
             switch (kinds[i]) {
                 case TIME -> {
-entryBuilder.lacksDate |= i > 0 && entryBuilder.timeNanos == 0 && !isTimeExact && shape == TimestampParser.Shape.NO_DATE;
-entryBuilder.time(timeNanos, isTimeExact);
-}
+                    entryBuilder.lacksDate |= i > 0
+                            && entryBuilder.timeNanos == 0
+                            && !isTimeExact
+                            && shape == TimestampParser.Shape.NO_DATE;
+                    entryBuilder.time(timeNanos, isTimeExact);
+                }
                 case LEVEL -> {
                     // Envoy has a logger [config] after its level.
                     boolean isName = hasLevel

@@ -15,8 +15,8 @@ final class LinePattern {
     static final int SLOTS = 129;
 
     private static final int DEPTH_MAX = 8;
-private static final int MARKS_MAX = 2;
-private static final String RAREST_FIRST = "|#<{@\"YVG(=[/,-:";
+    private static final int MARKS_MAX = 2;
+    private static final String RAREST_FIRST = "|#<{@\"YVG(=[/,-:";
 
     enum NodeType {
         ANY,

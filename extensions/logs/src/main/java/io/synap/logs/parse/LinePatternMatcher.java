@@ -34,7 +34,9 @@ final class LinePatternMatcher {
     boolean matches(LogFormat format, LinePattern pattern, String text) {
         return pattern.mayMatch(text)
                 && (matchesExactly(format, pattern, text)
-                        || (!text.isEmpty() && text.charAt(text.length() - 1) <= ' ' && matchesExactly(format, pattern, text.stripTrailing())));
+                        || (!text.isEmpty()
+                                && text.charAt(text.length() - 1) <= ' '
+                                && matchesExactly(format, pattern, text.stripTrailing())));
     }
 
     private boolean matchesExactly(LogFormat format, LinePattern pattern, String text) {
@@ -96,8 +98,7 @@ final class LinePatternMatcher {
     private int matchValue(LogFormat format, Node node, int at) {
         return switch (node.type) {
             case END, TEXT, BLANKS -> at == line.length() ? at : -1;
-            case ANY ->
-                node.next.type == NodeType.END ? line.length() : shortest(format, node, at);
+            case ANY -> node.next.type == NodeType.END ? line.length() : shortest(format, node, at);
             case WORD -> shortest(format, node, at + 1);
             case BRANCH, ONE_OF -> alternative(format, node, at);
             case AHEAD -> rest(format, node, at);

@@ -57,8 +57,7 @@ final class LogFormatDetector {
     boolean isPaddedHeader(String line) {
         return CharScanner.at(line, 0) <= ' '
                 && CharScanner.isDigit(CharScanner.at(line, CharScanner.blanksEnd(line, 0)))
-                && (own.find(line, -1, matcher) != null
-                        || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
+                && (own.find(line, -1, matcher) != null || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
     /** Whether the line is JSON or starts with a time, other than the one that an entry of a block format still lacks. */
@@ -208,14 +207,14 @@ final class LogFormatDetector {
             // After a level that starts the line, a sentence can name any time.
             boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.isHeadless);
             entryBuilder.timeNanos = isOfMessage ? 0 : entryBuilder.timeNanos;
-if (timeEnd == 0 && line.contains("time")) {
-entryBuilder.time(LogHeaderSearch.namedTime(line, times), true);
-}
+            if (timeEnd == 0 && line.contains("time")) {
+                entryBuilder.time(LogHeaderSearch.namedTime(line, times), true);
+            }
             headerEnd = Math.max(headerEnd, timeEnd);
         } else {
-if (entryBuilder.lacksDate) {
-LogHeaderSearch.time(line, entryBuilder, times);
-}
+            if (entryBuilder.lacksDate) {
+                LogHeaderSearch.time(line, entryBuilder, times);
+            }
             isHeaded |= headers.hasOnlyLateHeaders();
             // The message stays, because stored patterns depend on it.
             headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
@@ -260,8 +259,8 @@ LogHeaderSearch.time(line, entryBuilder, times);
                 return true;
             }
             if (!entryBuilder.isLine() && isSentence(line)) {
-return true;
-}
+                return true;
+            }
             // The kernel's audit log looks like logfmt.
             if ((line.startsWith("type=") || line.startsWith("node="))
                     && readDefined(LogFormatTable.FORMATS, -1, entryBuilder)) {
@@ -282,9 +281,9 @@ return true;
                 continue;
             }
             // Access logs are the largest, so they skip the table unless a header can stand before the client.
-boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
-boolean mayBeAccess = !columns.is(0, Kind.TIME);
-if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, times))
+            boolean mayHaveHeader = line.startsWith("[") || CharScanner.isUpper(CharScanner.at(line, 0));
+            boolean mayBeAccess = !columns.is(0, Kind.TIME);
+            if ((mayBeAccess && !mayHaveHeader && AccessLogParser.read(line, entryBuilder, times))
                     || readDefined(LogFormatTable.FORMATS, mayBeAccess ? -1 : timeEnd(line), entryBuilder)) {
                 return true;
             }

@@ -171,7 +171,9 @@ final class LogHeaderSearch {
             return isUpper && words <= 1 && (isEnclosed || leads || isColumn);
         }
         if (AMBIGUOUS.contains(line, from, to) || LogEntryLevel.ofWord(line, from, to) == LogEntryLevel.UNKNOWN) {
-            boolean isApart = before == ' ' && !(CharScanner.isLetter(opening) && line.startsWith("ALERT", from)) && (after == ' ' || after == ':' || after == '[');
+            boolean isApart = before == ' '
+                    && !(CharScanner.isLetter(opening) && line.startsWith("ALERT", from))
+                    && (after == ' ' || after == ':' || after == '[');
             return words == 0 && (isUpper ? isEnclosed || isApart : isEnclosed && !AMBIGUOUS.contains(line, from, to));
         }
         if (isEnclosed) {
@@ -217,79 +219,79 @@ final class LogHeaderSearch {
         }
     }
 
-/**
- * Learns a level that no single line proves. If almost all lines of a program have a level word after the same character, and
- * these words differ, then they are the levels. Confined to one thread.
- */
-static final class LevelPositionLearner {
-    private static final int LINES_MIN = 8;
-    /** Only so many lines of each period are examined, because many programs have no levels. */
-    private static final int SAMPLE_LINES = 128;
+    /**
+     * Learns a level that no single line proves. If almost all lines of a program have a level word after the same character, and
+     * these words differ, then they are the levels. Confined to one thread.
+     */
+    static final class LevelPositionLearner {
+        private static final int LINES_MIN = 8;
+        /** Only so many lines of each period are examined, because many programs have no levels. */
+        private static final int SAMPLE_LINES = 128;
 
-    private static final int PERIOD_LINES = 8_192;
+        private static final int PERIOD_LINES = 8_192;
 
-    private int lines;
-    /** The character before the word in most lines, and by how many lines it leads; see Boyer and Moore's vote. */
-    private char leader;
+        private int lines;
+        /** The character before the word in most lines, and by how many lines it leads; see Boyer and Moore's vote. */
+        private char leader;
 
-    private int lead;
-    private boolean hasInfo;
-    private boolean hasOther;
-    /** The leader of the last sample that has proved one; else 0. */
-    private char learned;
+        private int lead;
+        private boolean hasInfo;
+        private boolean hasOther;
+        /** The leader of the last sample that has proved one; else 0. */
+        private char learned;
 
-    /** Takes the first line of an entry whose level is unknown. */
-    void learn(String line) {
-        if (lines == PERIOD_LINES) {
-            lines = 0;
-            lead = 0;
-        }
-        if (++lines > SAMPLE_LINES) {
-            return;
-        }
-        int start = firstWord(line);
-        char before = markBefore(line, start);
-        leader = lead == 0 ? before : leader;
-        lead += before == leader ? 1 : -1;
-        if (start >= 0 && before == leader) {
-            boolean isInfo = levelAt(line, start) == LogEntryLevel.INFO;
-            hasInfo |= isInfo;
-            hasOther |= !isInfo;
-        }
-        if (lines >= LINES_MIN) {
-            learned = hasInfo && hasOther && lead * 4 >= lines * 3 ? leader : 0;
-        }
-    }
-
-    LogEntryLevel level(String line) {
-        int start = learned == 0 ? -1 : firstWord(line);
-        return start >= 0 && markBefore(line, start) == learned ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
-    }
-
-    private static char markBefore(String line, int start) {
-        return start < 0 ? 0 : start == 0 ? ' ' : (char) Math.max(' ', line.charAt(start - 1));
-    }
-
-    private static LogEntryLevel levelAt(String line, int start) {
-        return LogEntryLevel.ofAnyWord(line, start, CharScanner.lettersEnd(line, start));
-    }
-
-    /** The start of the first word that can be a level; -1 if there is none. */
-    private static int firstWord(String line) {
-        for (int at = 0; at < Math.min(line.length(), HEADER_CHARS_MAX); at++) {
-            int end = CharScanner.lettersEnd(line, at);
-            boolean isLetterAlone = end == at + 1
-                    && "DIWEF".indexOf(line.charAt(at)) >= 0
-                    && !CharScanner.isDigit(markBefore(line, at))
-                    && !CharScanner.isDigit(CharScanner.at(line, end));
-            if ((isLetterAlone || end - at > 2)
-                    && LogEntryLevel.ofWord(line, at, end) != LogEntryLevel.UNKNOWN
-                    && !AMBIGUOUS.contains(line, at, end)) {
-                return at;
+        /** Takes the first line of an entry whose level is unknown. */
+        void learn(String line) {
+            if (lines == PERIOD_LINES) {
+                lines = 0;
+                lead = 0;
             }
-            at = end;
+            if (++lines > SAMPLE_LINES) {
+                return;
+            }
+            int start = firstWord(line);
+            char before = markBefore(line, start);
+            leader = lead == 0 ? before : leader;
+            lead += before == leader ? 1 : -1;
+            if (start >= 0 && before == leader) {
+                boolean isInfo = levelAt(line, start) == LogEntryLevel.INFO;
+                hasInfo |= isInfo;
+                hasOther |= !isInfo;
+            }
+            if (lines >= LINES_MIN) {
+                learned = hasInfo && hasOther && lead * 4 >= lines * 3 ? leader : 0;
+            }
         }
-        return -1;
+
+        LogEntryLevel level(String line) {
+            int start = learned == 0 ? -1 : firstWord(line);
+            return start >= 0 && markBefore(line, start) == learned ? levelAt(line, start) : LogEntryLevel.UNKNOWN;
+        }
+
+        private static char markBefore(String line, int start) {
+            return start < 0 ? 0 : start == 0 ? ' ' : (char) Math.max(' ', line.charAt(start - 1));
+        }
+
+        private static LogEntryLevel levelAt(String line, int start) {
+            return LogEntryLevel.ofAnyWord(line, start, CharScanner.lettersEnd(line, start));
+        }
+
+        /** The start of the first word that can be a level; -1 if there is none. */
+        private static int firstWord(String line) {
+            for (int at = 0; at < Math.min(line.length(), HEADER_CHARS_MAX); at++) {
+                int end = CharScanner.lettersEnd(line, at);
+                boolean isLetterAlone = end == at + 1
+                        && "DIWEF".indexOf(line.charAt(at)) >= 0
+                        && !CharScanner.isDigit(markBefore(line, at))
+                        && !CharScanner.isDigit(CharScanner.at(line, end));
+                if ((isLetterAlone || end - at > 2)
+                        && LogEntryLevel.ofWord(line, at, end) != LogEntryLevel.UNKNOWN
+                        && !AMBIGUOUS.contains(line, at, end)) {
+                    return at;
+                }
+                at = end;
+            }
+            return -1;
+        }
     }
-}
 }

@@ -135,9 +135,9 @@ public final class LogStreamParser {
             if (!each.isRest) {
                 each.output.formats.finish(each.draft);
                 each.output.count(each.draft);
-if (lacksLevel(each)) {
-each.output.levels.learn(programLine(each, lines));
-}
+                if (lacksLevel(each)) {
+                    each.output.levels.learn(programLine(each, lines));
+                }
             }
         }
         List<ParsedLogEntry> parsed = new ArrayList<>(started.size());

@@ -21,21 +21,22 @@ public final class MultilineDetector {
     }
 
     private static final String[] CONTINUATIONS = {
-            "Caused by:",
-            "During handling of the above exception",
-            "The above exception was the direct cause",
-            "stack backtrace:",
-            "note: run with `RUST_BACKTRACE",
-            "note: Some details are omitted",
-            "Node.js v",
-            "Emitted 'error' event",
-            "Require stack:",
-            "Stack trace:",
-            "[stacktrace]",
-            "[previous exception]",
-            "--- End of ",
-            "runtime stack:",
-            "[signal SIG"};
+        "Caused by:",
+        "During handling of the above exception",
+        "The above exception was the direct cause",
+        "stack backtrace:",
+        "note: run with `RUST_BACKTRACE",
+        "note: Some details are omitted",
+        "Node.js v",
+        "Emitted 'error' event",
+        "Require stack:",
+        "Stack trace:",
+        "[stacktrace]",
+        "[previous exception]",
+        "--- End of ",
+        "runtime stack:",
+        "[signal SIG"
+    };
 
     /** The drivers of Python add these to the message of an exception. */
     private static final String[] SQL_DETAILS = {
@@ -228,9 +229,9 @@ public final class MultilineDetector {
         if (line.charAt(0) == '#' && CharScanner.isDigit(CharScanner.at(line, 1))) {
             return state == State.CONTINUED;
         }
-if (startsWithAny(line, CONTINUATIONS)) {
-return true;
-}
+        if (startsWithAny(line, CONTINUATIONS)) {
+            return true;
+        }
         return switch (state) {
             case FIRST_LINE -> isException(line);
             case PYTHON_FRAMES -> nameEnd(line) > 0;

@@ -148,7 +148,7 @@ final class StructuredLogFields {
     boolean applyTo(
             LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage, boolean searchesMessage) {
         boolean isLine = entryBuilder.isLine();
-long outerNanos = entryBuilder.timeNanos;
+        long outerNanos = entryBuilder.timeNanos;
         applyKnown(entryBuilder, times, takesMessage);
         if (!takesMessage) {
             return false;
@@ -175,7 +175,10 @@ long outerNanos = entryBuilder.timeNanos;
             hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
         }
         // Such fields can be a body that a message quotes.
-        entryBuilder.isHeadless |= isLine && entryBuilder.level == LogEntryLevel.UNKNOWN && entryBuilder.timeNanos == outerNanos && format == null;
+        entryBuilder.isHeadless |= isLine
+                && entryBuilder.level == LogEntryLevel.UNKNOWN
+                && entryBuilder.timeNanos == outerNanos
+                && format == null;
         return hasMessage;
     }
 
@@ -220,7 +223,9 @@ long outerNanos = entryBuilder.timeNanos;
     private String withClock(String date) {
         if (date.length() == "2026-03-01".length() && date.charAt(4) == '-') {
             for (String each : others.fields().values()) {
-                if (CharScanner.at(each, 2) == ':' && CharScanner.at(each, 5) == ':' && CharScanner.at(each, 8) != ':') {
+                if (CharScanner.at(each, 2) == ':'
+                        && CharScanner.at(each, 5) == ':'
+                        && CharScanner.at(each, 8) != ':') {
                     return date + " " + each;
                 }
             }

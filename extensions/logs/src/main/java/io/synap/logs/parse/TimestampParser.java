@@ -109,7 +109,11 @@ public final class TimestampParser {
         }
         // The name of a zone, or Go's monotonic clock, can follow the offset.
         int end = scan(value, 0);
-        if (end == value.length() || (end > 0 && (value.startsWith(" m=", end) || value.startsWith(" (", end) || (value.charAt(end) == '[' && value.endsWith("]"))))) {
+        if (end == value.length()
+                || (end > 0
+                        && (value.startsWith(" m=", end)
+                                || value.startsWith(" (", end)
+                                || (value.charAt(end) == '[' && value.endsWith("]"))))) {
             return nanos();
         }
         start(value, 0);
