@@ -213,7 +213,12 @@ final class JsonExportSplitter extends ExportSplitter {
         if (probe.entryDepth <= 0) {
             return false;
         }
-        ParsedLogEntry own = parsed(text, from, end);
+        // Incomplete JSON would be parsed as text, with the time and the level of an element.
+        ParsedLogEntry own = extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
+                ? parsed(text, from, end)
+                : parsed(compact(
+                        text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
+                        LogEntryBuilder.VALUE_CHARS_MAX));
         boolean isLarge = (end - from) * text.unitBytes > LARGE_BYTES;
         return own.level() == LogEntryLevel.UNKNOWN && (isLarge || (own.timeNanos() == 0 && !hasMessage));
     }

@@ -135,6 +135,9 @@ class LogFileReaderTest {
 
     @Test
     void entriesSpanTheBuffer() throws IOException {
+        String error = json("{'time':'2026-03-01 10:00:00','level':'ERROR'}");
+        assertThat(read("{\"data\":[" + (error + ",").repeat(9_999) + error + "]}"))
+                .hasSize(10_000);
         assertThat(read("{\"Records\":[" + (A + ",").repeat(9_999) + A + "]}"))
                 .hasSize(10_000)
                 .containsOnly(A);
