@@ -23,7 +23,7 @@ make_packages() {
     rm -rf "$packages"
     fill_tree "$tree"
     note "packing $name.tar.gz …"
-    tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip >"$packages/$name.tar.gz"
+    tar --create --directory "$packages/tree" --owner=0 --group=0 --numeric-owner "$name" | gzip -8 >"$packages/$name.tar.gz"
     if command -v dpkg-deb >/dev/null; then
         if [[ ${SYNAP_AOT:-on} != off ]]; then
             note "making the start-up caches …"
