@@ -137,7 +137,7 @@ final class ChangeBaseline {
         List<SignalTimeline> usual = restarts.isEmpty() || !isShare
                 ? traffic
                 : traffic.stream().map(this::withoutRestarts).toList();
-        for (Rise each : new RateRiseScan(withoutRestarts(events), fromMillis, usual, isShare).rises()) {
+        for (Rise each : new RateRiseScan(withoutRestarts(events), fromMillis, usual, isShare).rises(evidenceMin())) {
             boolean isSustained = each.millis() >= RateRiseScan.SUSTAINED_MILLIS
                     && each.events().bursts() >= BURSTS_MIN;
             if (each.evidence() >= evidenceMin()
@@ -179,7 +179,8 @@ final class ChangeBaseline {
     /** A longer log has more intervals that can stand out by chance. */
     double evidenceMin() {
         double steps = all.cells.size();
-        return options.sensitivity().logOdds(steps * Math.max(1, steps / SHORT_LOG_STEPS) * services.size());
+        return options.sensitivity()
+                .logOdds(steps * Math.max(1, Math.pow(steps / SHORT_LOG_STEPS, 2)) * services.size());
     }
 
     /** An error log is empty until something fails, so its baseline starts with the other logs. */
@@ -192,7 +193,7 @@ final class ChangeBaseline {
 
     /** Whether records came steadily before and during a rise. */
     boolean isContinuous(Rise rise) {
-        SignalTimeline around = all.slice(rise.from() - LOOP_MILLIS, rise.to());
+        SignalTimeline around = all.slice(rise.from() - Math.max(LOOP_MILLIS, rise.millis()), rise.to());
         return around.count() > 0
                 && around.first() <= rise.from() - RateRiseScan.BASELINE_MILLIS_MIN
                 && around.typicalPauseMillis() <= 2 * RESTART_MILLIS_MAX;

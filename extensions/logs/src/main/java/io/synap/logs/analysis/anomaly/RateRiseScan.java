@@ -18,7 +18,10 @@ final class RateRiseScan {
     static final long BASELINE_MILLIS_MIN = 30_000;
 
     private static final int INTERVALS_MAX = 12;
-    private static final double CANDIDATE_EVIDENCE = 7;
+
+    /** An interval with so much less evidence can still be a part of a rise. Weaker ones stay in the baseline. */
+    private static final double PART_ALLOWANCE = 3.5;
+
     private static final int REQUESTS_MIN = 8;
     private static final int TRAFFIC_MIN = 30;
 
@@ -84,10 +87,10 @@ final class RateRiseScan {
     }
 
     /** In the order of time, without those that the series has regularly. Call it once. */
-    List<Rise> rises() {
+    List<Rise> rises(double evidenceMin) {
         List<Interval> found = new ArrayList<>();
         for (Interval best = best();
-                best.evidence >= CANDIDATE_EVIDENCE && found.size() < INTERVALS_MAX;
+                best.evidence >= evidenceMin - PART_ALLOWANCE && found.size() < INTERVALS_MAX;
                 best = best()) {
             found.add(best);
             take(best);

@@ -159,7 +159,10 @@ final class SilenceChangeDetector {
         // Less traffic explains a missing route or message, unless that was most of what the service did.
         change.startsIncident = isOfService
                 || isPeriodic
-                || (missed >= usual / 4 && remaining <= 1 - missed / usual / 2 && millis >= 2 * needed)
+                || (missed >= usual / 4
+                        && before.typicalPauseMillis() <= LATE_MILLIS
+                        && remaining <= 1 - missed / usual / 2
+                        && millis >= 2 * needed)
                 || (series.key.signal() == Signal.REQUESTS && millis * Math.min(1, remaining) >= 2 * needed);
         change.isPeriodic = isPeriodic;
         change.fromMillis = from;

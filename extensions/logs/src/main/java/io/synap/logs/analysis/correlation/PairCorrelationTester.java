@@ -54,15 +54,7 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
         long lag = Math.round(RobustStatistics.median(Arrays.stream(followed)
                 .mapToDouble(each -> (double) other.delay(each))
                 .toArray()));
-        long earlier = Arrays.stream(onsets)
-                .filter(each -> other.age(each) <= Math.min(other.lagMillis, other.delay(each)))
-                .count();
-        long later = Arrays.stream(followed)
-                .filter(each -> other.delay(each) < other.age(each))
-                .count();
-        // Some of the earlier ones are there by chance.
-        boolean leads = lag >= resolutionMillis
-                && (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
+        boolean leads = lag >= resolutionMillis && comesFirst(onsets, followed, other, expected);
         lag = lag < resolutionMillis ? 0 : Math.round((double) lag / (double) resolutionMillis) * resolutionMillis;
         return new CorrelationFinding(
                 first,
@@ -84,6 +76,17 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                         + AnomalyTextFormat.duration((double) Math.max(lag, resolutionMillis))
                         + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected)
                         + ".");
+    }
+
+    private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline other, double expected) {
+        long earlier = Arrays.stream(onsets)
+                .filter(each -> other.age(each) <= Math.min(other.lagMillis, other.delay(each)))
+                .count();
+        long later = Arrays.stream(followed)
+                .filter(each -> other.delay(each) < other.age(each))
+                .count();
+        // Some of the earlier ones are there by chance.
+        return (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
     }
 
     /** A sample rules out most pairs. */
