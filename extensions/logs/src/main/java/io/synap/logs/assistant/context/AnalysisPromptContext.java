@@ -126,8 +126,11 @@ public final class AnalysisPromptContext {
         // Findings have the templates of these patterns, and not their examples.
         report.patterns().forEach(each -> redaction.learn(each.example()));
         ObjectNode json = ANALYSIS.of(SnakeCaseJson.MAPPER.valueToTree(analysis), tier, redaction);
-        if (!report.summary().limitsReached().isEmpty()) {
-            json.put("limits_reached", String.join(" ", report.summary().limitsReached()));
+        if (tier != OutputDetailLevel.MINIMAL
+                && !report.summary().limitsReached().isEmpty()) {
+            json.put(
+                    "limits_reached",
+                    redaction.apply(String.join(" ", report.summary().limitsReached())));
         }
 
         json.set("problems", PROBLEM.ofAll(problems(report.patterns()), tier, redaction));
