@@ -103,8 +103,8 @@ final class TemplateDiff {
         TemplateDiff diff = new TemplateDiff(known, other, hints);
         int[] starts = WildcardSpans.of(one, two, two.length);
         diff.judge(starts != null ? partnersBySpans(one, starts) : partners(one, one.length, two, two.length));
-        int end = known.roles().freeTextStart();
-        int otherEnd = other.roles().freeTextStart();
+        int end = known.roles().queryStart();
+        int otherEnd = other.roles().queryStart();
         if (!diff.isCertain() && end < one.length && otherEnd < two.length) {
             diff = new TemplateDiff(known, other, hints);
             diff.judge(partners(one, end, two, otherEnd));
@@ -184,8 +184,7 @@ final class TemplateDiff {
             return VALUE;
         }
         int needs = Math.max(needsFor(one, two), needsFor(two, one));
-        if (isFreeText(one) && isFreeText(two)) {
-            // A second error text stays visible as a pattern of its own.
+        if (isQuery(one) && isQuery(two)) {
             return Math.min(needs, isSettled(one) || isSettled(two) ? WORD_FOR_VARIABLE : withThirdTemplate());
         }
         boolean addsKey = differInKeys(one, two) && !isLongRecord && !takesKeys(one) && !takesKeys(two);
@@ -221,9 +220,9 @@ final class TemplateDiff {
         return side.isWildcard() && side.wasSeenToVary();
     }
 
-    private static boolean isFreeText(Side side) {
-        return side.pattern().roles().freeTextStart() < side.to()
-                && (side.text() & range(0, side.pattern().roles().freeTextStart())) == 0
+    private static boolean isQuery(Side side) {
+        return side.pattern().roles().queryStart() < side.to()
+                && (side.text() & range(0, side.pattern().roles().queryStart())) == 0
                 && side.to() == side.pattern().tokens().length;
     }
 

@@ -11,12 +11,12 @@ import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
  * @param names words that look like identifiers, or follow a label such as "user"
  * @param events words that say what happened, such as verbs
  * @param fixed what must be equal in all messages of a pattern: exception classes, routes, event types
- * @param freeTextStart where the text of an error or a query starts, which extends to the end; the token count if there is none
+ * @param queryStart where an SQL statement starts, which extends to the end; the token count if there is none
  * @param required a Bloom filter of the words that another message of the statement almost certainly has
  * @param present a Bloom filter of all words
  */
 record TokenRoles(
-        long words, long values, long names, long events, long fixed, int freeTextStart, long required, long present) {
+        long words, long values, long names, long events, long fixed, int queryStart, long required, long present) {
     /** From so many key=value pairs on, a message is a record, in which keys can be optional. */
     private static final int RECORD_PAIRS_MIN = 3;
 
@@ -58,22 +58,18 @@ record TokenRoles(
 
         TokenRoles read() {
             fixed = HttpRequestTokenizer.positions(tokens);
-            int freeTextStart = tokens.length;
-            boolean hasFailure = false;
+            int queryStart = tokens.length;
             for (int i = 0, depth = 0; i < tokens.length; i++) {
                 depth = Math.max(0, depth + nesting(i));
                 int textWords = Long.bitCount(words & ~values);
-                if ((hasFailure && at(i - 1) == ':' && !isJoined(i) && textWords > 1)
-                        || (at(i - 1) == ':' && tokens[i] == LogMessageTokens.ANY && i == tokens.length - 1)
+                if ((at(i - 1) == ':' && tokens[i] == LogMessageTokens.ANY && i == tokens.length - 1)
                         || (WordClass.SQL.has(tokens[i]) && textWords > 0 && !isWord(at(i - 1)))) {
-                    freeTextStart = depth > 0 ? freeTextStart : Math.min(freeTextStart, i);
+                    queryStart = depth > 0 ? queryStart : Math.min(queryStart, i);
                 }
                 if (!isWord(tokens[i])) {
                     values |= (depth > 0 && depth > nesting(i)) || separators >= SEPARATORS_MIN ? 1L << i : 0;
                 } else {
                     classify(i, depth > 0);
-                    boolean isLevel = textWords == 0 && at(i + 1) == ':';
-                    hasFailure |= depth == 0 && !isLevel && WordClass.FAILURE.has(tokens[i]);
                 }
             }
             if (tokens.length > 0 && NestedHeader.codeEnd(pieces[0], 0) > 0) {
@@ -81,8 +77,8 @@ record TokenRoles(
                 fixed |= 1;
                 values = ~fixed;
             }
-            long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, freeTextStart)));
-            return new TokenRoles(words, values, names, events, fixed, freeTextStart, filter(required), filter(words));
+            long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, queryStart)));
+            return new TokenRoles(words, values, names, events, fixed, queryStart, filter(required), filter(words));
         }
 
         private void classify(int index, boolean isInBrackets) {

@@ -166,6 +166,14 @@ class PatternMinerTest {
     }
 
     @Test
+    void anErrorTextWithItsOwnVariablesNeverJoinsEarlierOnes() {
+        List<String> texts =
+                List.of("card 7 was declined", "no answer from 7", "cart 7 is empty", "disk 7 has no space left");
+        texts.forEach(each -> add("the request has failed: " + each));
+        assertThat(templates()).hasSameSizeAs(texts);
+    }
+
+    @Test
     void valuesOfOneVariableAreValuesElsewhere() {
         addNames("mail to % sent", 0, 2);
         add("mail to nobody bounced");
