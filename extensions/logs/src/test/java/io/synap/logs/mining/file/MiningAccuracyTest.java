@@ -36,7 +36,7 @@ class MiningAccuracyTest {
     }
 
     /** The share of lines whose pattern has exactly the lines of one label. */
-    private static double accuracy(Path log) throws IOException {
+    static double accuracy(Path log) throws IOException {
         List<String> labels = Files.readAllLines(Path.of(log + "_structured.csv")).stream()
                 .skip(1)
                 .map(row -> LABEL.matcher(row).results().toList().getLast().group(1))
