@@ -2,7 +2,7 @@ package io.synap.logs.mining.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.logs.parse.LogLineReader;
+import io.synap.logs.parse.LogFileReader;
 import io.synap.logs.parse.LogStreamParser;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
@@ -117,7 +117,7 @@ class LabelledLogAccuracyTest {
     private static Map<Integer, ParsedLogEntry> entriesByFirstLine(Path log, long receivedMillis) throws IOException {
         List<RawLogLine> lines = new ArrayList<>();
         try (InputStream input = Files.newInputStream(log)) {
-            LogLineReader reader = new LogLineReader(input);
+            LogFileReader reader = new LogFileReader(input);
             for (String line = reader.next(); line != null; line = reader.next()) {
                 lines.add(RawLogLine.of(line));
             }
