@@ -150,6 +150,8 @@ final class LogEntryBuilder {
     /** Protocol metadata overrides values from the text. */
     ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
         Map<String, String> all = fields;
+        // Further lines in a later batch must not change the entry.
+        fields = null;
         if (!first.attributes().isEmpty()) {
             all = all == null ? new LinkedHashMap<>() : all;
             for (Map.Entry<String, String> each : first.attributes().entrySet()) {

@@ -43,7 +43,9 @@ final class LogFormatDetector {
 
     /** The builder of a text. If that is JSON or wraps a line, it is read so far. */
     LogEntryBuilder open(String text) {
-        String plain = CharScanner.withoutColours(CharScanner.at(text, 0) == '\uFEFF' ? text.substring(1) : text);
+        // A byte order mark, or the record separator of a JSON text sequence (RFC 7464).
+        boolean hasMark = CharScanner.at(text, 0) == '\uFEFF' || text.startsWith("\036{");
+        String plain = CharScanner.withoutColours(hasMark ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
         entryBuilder.ownFormats = own;
         LogFormat format = own.find(entryBuilder.message, -1, matcher);
@@ -60,12 +62,13 @@ final class LogFormatDetector {
                 && (own.find(line, -1, matcher) != null || LogFormatTable.FORMATS.find(line, -1, matcher) != null);
     }
 
-    /** Whether the line is JSON or starts with a time, other than the one that an entry of a block format still lacks. */
+    /** Whether the line is JSON or has a time in its header, other than the one that an entry of a block format still lacks. */
     boolean startsWithHeader(String line, LogEntryBuilder open) {
         boolean lacksTime = open.timeNanos == 0 && open.level == LogEntryLevel.UNKNOWN;
         return line.equals("{}")
                 || line.startsWith("{\"")
-                || (!lacksTime && times.scan(line, line.startsWith("[") ? 1 : 0) > 0);
+                || (!lacksTime && times.scan(line, line.startsWith("[") ? 1 : 0) > 0)
+                || LogHeaderSearch.hasLateDate(line, times);
     }
 
     /** Whether the line starts an entry of this format, or of another one of the project. */
@@ -219,7 +222,7 @@ final class LogFormatDetector {
             // The message stays, because stored patterns depend on it.
             headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
         }
-        entryBuilder.isHeadless = !isHeaded;
+        entryBuilder.isHeadless = !isHeaded && !LogHeaderSearch.hasLateDate(line, times);
         if (isHeaded && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
             entryBuilder.format(LogPrefixLayout.FORMAT);
             LogHeaderSearch.cut(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);

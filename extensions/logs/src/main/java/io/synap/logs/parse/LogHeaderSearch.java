@@ -61,6 +61,26 @@ final class LogHeaderSearch {
         return 0;
     }
 
+    /** Whether a date and a time follow a few columns of a header, and not a key or the start of a sentence. */
+    static boolean hasLateDate(String line, TimestampParser times) {
+        if (CharScanner.at(line, 0) <= ' ' || !LogPrefixLearner.showsTime(line)) {
+            return false;
+        }
+        for (int at = 0, column = 1; column < WORDS_MAX && CharScanner.at(line, at) > ' '; column++) {
+            int end = CharScanner.wordEnd(line, at);
+            boolean isKey = line.charAt(end - 1) == ':' || line.indexOf('=', at, end) >= 0;
+            if (isKey || (at > 0 && isPlainWord(line, at, CharScanner.lettersEnd(line, at)))) {
+                return false;
+            }
+            at = CharScanner.blanksEnd(line, end);
+            if (times.scan(line, line.startsWith("[", at) ? at + 1 : at) > 0) {
+                return times.shape() != TimestampParser.Shape.NO_DATE
+                        && times.scan(line, line.startsWith("[") ? 1 : 0) <= 0;
+            }
+        }
+        return false;
+    }
+
     /** The time that a key names, anywhere in the line; 0 if there is none. */
     static long namedTime(String line, TimestampParser times) {
         for (String key : TIME_KEYS) {

@@ -30,6 +30,9 @@ final class ProgramOutput {
     private @Nullable LogFormatValues open;
 
     private int openLines;
+    /** The first line of the last entry, while only the end of the batch can give it a level; else empty. */
+    private String unfinishedLine = "";
+
     private boolean wasOneLine;
     private boolean wasInfo;
     private int headed;
@@ -50,8 +53,12 @@ final class ProgramOutput {
             formats.read(entryBuilder);
             open = entryBuilder.open;
             openLines = 0;
-            wasOneLine = entryBuilder.isOneLine && entryBuilder.syslog == null;
-            wasInfo = isInfo(entryBuilder);
+            remember(entryBuilder);
+            if (entryBuilder.headerKey >= 0) {
+                unfinishedLine = entryBuilder.message;
+            } else if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
+                unfinishedLine = entryBuilder.unknownLine;
+            }
             continues = (continuesInSyslog(entryBuilder) || !entryBuilder.detail.isEmpty()) && mayContinue;
         }
         if (whole) {
@@ -63,20 +70,25 @@ final class ProgramOutput {
         return continues;
     }
 
-    private static boolean isInfo(LogEntryBuilder entryBuilder) {
-        if (entryBuilder.headerKey < 0) {
-            return entryBuilder.level == LogEntryLevel.INFO;
-        }
-        // Its header is read when the batch ends.
-        LogEntryBuilder probe = new LogEntryBuilder("");
-        LogHeaderSearch.level(entryBuilder.message, probe);
-        return probe.level == LogEntryLevel.INFO;
+    private void remember(LogEntryBuilder entryBuilder) {
+        wasOneLine = entryBuilder.isOneLine && entryBuilder.syslog == null;
+        wasInfo = entryBuilder.level == LogEntryLevel.INFO;
+        unfinishedLine = "";
     }
 
     /** Whether the line starts a stack trace that the entry before it has not logged. */
     private boolean isUncaught(String line) {
-        return entries.isAtFirstLine()
-                && (wasOneLine ? MultilineDetector.startsTrace(line) : wasInfo && line.startsWith("Traceback ("));
+        if (!entries.isAtFirstLine() || !MultilineDetector.startsTrace(line)) {
+            return false;
+        }
+        if (!unfinishedLine.isEmpty()) {
+            LogEntryBuilder probe = new LogEntryBuilder("");
+            LogHeaderSearch.level(unfinishedLine, probe);
+            wasInfo = probe.level == LogEntryLevel.INFO;
+            wasOneLine |= probe.level == LogEntryLevel.UNKNOWN
+                    && HttpRequestFields.find(unfinishedLine, probe) != LogEntryLevel.UNKNOWN;
+        }
+        return wasOneLine || (wasInfo && line.startsWith("Traceback ("));
     }
 
     private void readFurtherLines(String text) {
@@ -143,6 +155,7 @@ final class ProgramOutput {
 
     /** Counts an entry that is completely parsed. */
     void count(LogEntryBuilder entryBuilder) {
+        remember(entryBuilder);
         headless += entryBuilder.isHeadless ? 1 : 0;
         headed += entryBuilder.isHeadless || entryBuilder.isOneLine ? 0 : 1;
         if (headed + headless >= RECENT_ENTRIES_MAX) {

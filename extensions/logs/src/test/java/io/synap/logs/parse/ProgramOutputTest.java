@@ -98,6 +98,50 @@ class ProgramOutputTest {
     }
 
     @Test
+    void aLineWithADateAfterAnUnknownLevelStartsAnEntry() {
+        String lines = """
+            INFO      Mar 01 10:00:00.120 [7]: opened
+            CONNECT   Mar 01 10:00:00.121 [7]: accepted
+            INFO      Mar 01 10:00:00.122 [7]: response
+            Date: Sun, 01 Mar 2026 10:00:00 GMT
+            INFO      Mar 01 10:00:00.123 [7]: closed
+            """;
+        assertThat(parse(parser, lines.repeat(10).lines().toList()))
+                .map(ParsedLogEntry::lines)
+                .endsWith(1, 1, 2, 1);
+    }
+
+    @Test
+    void aBlockFormatEndsAtTheHeaderOfAnotherProgram() {
+        for (String block : List.of("/app/cart.js:7", "2026-03-01T10:00:00.123456+00:00", "--0a1b-A--")) {
+            assertThat(entries(block + "\nWARN 2026-03-01 10:00:00 disk is full"))
+                    .endsWith("warn 1 disk is full");
+            assertThat(entries(block + "\n10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] \"GET / HTTP/1.1\" 502 7"))
+                    .hasSize(2);
+        }
+    }
+
+    @Test
+    void aTracebackIsNoPartOfARequestInAnyLayoutOrBatch() {
+        String request = "[pid: 7] 10.0.0.1 [Sun Mar  1 10:00:00 2026] GET /a => (HTTP/1.1 200)\n";
+        String trace = "Traceback (most recent call last):\n  File \"a.py\", line 7\nKeyError: 'a'\n";
+        assertThat(entries(request.repeat(20) + trace + request).get(20)).startsWith("error 3");
+        assertThat(entries(trace)).singleElement().asString().startsWith("error 3");
+    }
+
+    @Test
+    void aLaterBatchDoesNotChangeAnEntry() {
+        ParsedLogEntry first = parse(parser, List.of("fail: Shop.Orders[0]")).getFirst();
+        parse(parser, List.of("      => RequestPath:/pay"));
+        assertThat(first.fields()).containsOnlyKeys("event_id");
+    }
+
+    @Test
+    void aJsonTextSequenceIsJson() {
+        assertThat(entries("\036{\"level\":\"warn\",\"msg\":\"stock is low\"}")).containsExactly("warn 1 stock is low");
+    }
+
+    @Test
     void aBodyCanBeUnwrapped() {
         assertThat(LogStreamParser.unwrap("web-1  | 2026-03-01T10:00:00.123456789Z a\n"
                         + "{\"log\":\"\\tb\\n"
