@@ -13,6 +13,7 @@ import io.synap.logs.analysis.report.AnalysisReport.TopPattern;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.parse.LogEntryLevel;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.stream.Collectors;
 
 /** The answer of the rules and the knowledge base, as redacted text. Confined to one thread. */
 final class RuleBasedAnswer {
+    private static final int OTHER_INCIDENTS_MAX = 3;
 
     private static final int LINE_TOKENS_MAX = 160;
     private static final int ENTRY_TOKENS_MAX = 400;
@@ -59,25 +61,64 @@ final class RuleBasedAnswer {
     }
 
     private void onset() {
-        List<AnomalyFinding.Change> changes = evidence.context().incident().stream()
-                .map(AnomalyFinding::change)
-                .toList();
-        boolean isListed = evidence.focus().stream().anyMatch(each -> each.finding() != null);
-        if (isListed || (!changes.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
-            text.append("An incident began at " + time(changes.getFirst().beganMs())
-                    + (changes.stream().anyMatch(AnomalyFinding.Change::ongoing)
-                            ? " and lasts until the end of the records."
-                            : " and has ended.")
-                    + (isListed ? " What changed comes first, from the probable cause to its symptoms.\n" : "\n"));
+        List<AnomalyFinding> incident = evidence.context().incident();
+        long listed =
+                evidence.focus().stream().filter(each -> each.finding() != null).count();
+        if (listed > 0 || (!incident.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
+            text.append("An incident " + span(incident) + ".")
+                    .append(listed > 0 ? " What changed comes first, from the probable cause to its symptoms." : "")
+                    .append(
+                            listed > 0 && listed < evidence.focus().size()
+                                    ? " Other problems follow from item " + (listed + 1) + " on.\n"
+                                    : "\n");
+            otherIncidents();
         }
     }
 
-    private void change(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
+    /** The largest incident need not be the one that the reader looks for. */
+    private void otherIncidents() {
+        evidence.context().analysis().stream()
+                .flatMap(each -> each.report().anomalies().stream())
+                .filter(each -> each.change() != null && each.change().incident() > 1)
+                .collect(Collectors.groupingBy(each -> changeOf(each).incident()))
+                .values()
+                .stream()
+                .sorted(Comparator.comparingLong(each -> -endOf(each)))
+                .limit(OTHER_INCIDENTS_MAX)
+                .forEach(each -> text.append("A smaller one " + span(each) + ": " + heading(each.getFirst()) + ".\n"));
+    }
+
+    private static AnomalyFinding.Change changeOf(AnomalyFinding finding) {
+        return Objects.requireNonNull(finding.change());
+    }
+
+    /** A silence ends only with the next record, which can come long after the repair. */
+    private static long endOf(List<AnomalyFinding> incident) {
+        return incident.stream()
+                .filter(each -> each.kind() != Kind.SILENCE || each.equals(incident.getFirst()))
+                .mapToLong(AnomalyFinding::toMs)
+                .max()
+                .orElseThrow();
+    }
+
+    private static String span(List<AnomalyFinding> incident) {
+        return "began at " + time(changeOf(incident.getFirst()).beganMs())
+                + (incident.stream().anyMatch(each -> changeOf(each).ongoing())
+                        ? " and lasts until the end of the records"
+                        : " and ended at about " + time(endOf(incident)));
+    }
+
+    private String heading(AnomalyFinding finding) {
+        AnomalyFinding.Change change = changeOf(finding);
+        redaction.learn(change.evidence());
         String subject = change.exception() != null
                 ? change.exception()
                 : finding.template() != null ? finding.template() : change.route();
-        text.append("\n" + number + ". " + (subject == null ? "" : line(subject) + " - ") + finding.title() + " in "
-                        + line(change.service()))
+        return (subject == null ? "" : line(subject) + " - ") + finding.title() + " in " + line(change.service());
+    }
+
+    private void change(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
+        text.append("\n" + number + ". " + heading(finding))
                 .append("\nWhat happened: From " + time(finding.fromMs())
                         + (change.resolutionMs() > 1000
                                 ? " (to within " + AnomalyTextFormat.duration((double) change.resolutionMs()) + ")"
@@ -252,7 +293,7 @@ final class RuleBasedAnswer {
 
     private <T> void list(String heading, List<T> items, Function<T, String> sentence) {
         text.append(items.isEmpty() ? "" : "\n" + heading + ":\n");
-        items.forEach(each -> detail("- " + sentence.apply(each)));
+        items.stream().map(sentence).distinct().forEach(each -> detail("- " + each));
     }
 
     private String party(CorrelationFinding.Subject party) {

@@ -266,7 +266,7 @@ final class IncidentDetector {
                                         ? 0
                                         : 3))
                 .sorted(Comparator.comparing(each -> baseline.role(each) != CausalRole.RECONFIGURATION))
-                .flatMap(each -> each.timeline().slice(from, change.fromMillis + 1).cells.stream()
+                .flatMap(each -> each.timeline().slice(from, change.fromMillis).cells.stream()
                         .limit(1))
                 .filter(each -> !each.text.isEmpty() && !each.text.equals(change.evidence()))
                 .limit(CONTEXT_LINES_MAX)
