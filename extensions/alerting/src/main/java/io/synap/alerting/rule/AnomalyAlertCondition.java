@@ -53,8 +53,10 @@ final class AnomalyAlertCondition implements AlertCondition {
             return Optional.empty();
         }
         Duration window = Duration.ofMillis(Math.max(trigger.windowMs(), now - moment.lastMillis()));
-        return monitor.evaluate(project, window, AnomalySensitivity.of(trigger.sensitivity()))
-                .flatMap(result -> outcome(result, moment, now - window.toMillis()));
+        return outcome(
+                monitor.evaluate(project, window, AnomalySensitivity.of(trigger.sensitivity())),
+                moment,
+                now - window.toMillis());
     }
 
     private Optional<Outcome> outcome(LiveIncidentMonitor.Result result, EvaluationContext moment, long fromMillis) {
@@ -77,7 +79,7 @@ final class AnomalyAlertCondition implements AlertCondition {
             }
         }
         others.stream().filter(each -> counts(each, moment)).forEach(each -> found.putIfAbsent(labels(each), each));
-        if (!result.hasBaseline() && !found.keySet().containsAll(moment.firing())) {
+        if (!result.isComplete() && moment.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, found))) {
             return Optional.empty();
         }
         previous = found;
@@ -86,6 +88,14 @@ final class AnomalyAlertCondition implements AlertCondition {
                         .map(each -> match(each.getKey(), each.getValue()))
                         .toList(),
                 moment));
+    }
+
+    private boolean canBeMissingIncident(Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> found) {
+        AnomalyFinding earlier = previous.get(labels);
+        AnomalyFinding present = found.get(labels);
+        return earlier == null
+                ? present == null
+                : earlier.change() != null && (present == null || present.change() == null);
     }
 
     /** After a failover, only its labels tell the incident of an alert. */

@@ -3,7 +3,11 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.analysis.anomaly.AnomalySensitivity;
+import io.synap.logs.analysis.anomaly.LiveIncidentMonitor;
 import io.synap.server.extension.LogServerFixture;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,7 +19,6 @@ class IncidentReportTest {
     private final AnalysisFixture analyses = AnalysisFixture.of(server);
 
     private JsonNode ofRequests(IntUnaryOperator status) {
-
         return analyses.of(IntStream.range(0, 1000)
                         .mapToObj(
                                 i -> "10.0.0.1 - - [01/Mar/2026:10:%02d:%02d +0000] \"GET /item/%d HTTP/1.1\" %d 612\n"
@@ -32,6 +35,39 @@ class IncidentReportTest {
                     assertThat(outage.path("kind").asText()).isEqualTo("status");
                     assertThat(outage.at("/change/records").asInt()).isEqualTo(600);
                 });
+    }
+
+    @Test
+    void anEarlierOutageDoesNotHideThePresentOne() {
+        ofRequests(i -> i >= 300 && i < 600 ? 502 : i >= 940 ? 503 : 200);
+
+        assertThat(server.post(analyses.path("/explain"), "{}")
+                        .ok()
+                        .path("answer")
+                        .asText())
+                .startsWith("An incident began at 2026-03-01T10:05:00Z and ended at about 2026-03-01T10:09:59Z.")
+                .contains("A smaller one began at 2026-03-01T10:15:40Z and lasts until the end of the records");
+    }
+
+    @Test
+    void aMonitorThatCannotReadAllRecordsStillComparesPatternCounts() {
+        String project = server.newProject();
+        LiveIncidentMonitor monitor = new LiveIncidentMonitor(server.store(), Duration.ZERO);
+        Duration window = Duration.ofMinutes(5);
+        assertThat(monitor.evaluate(project, window, AnomalySensitivity.MEDIUM).isComplete())
+                .isTrue();
+        Instant now = Instant.ofEpochMilli(server.store().nowMillis());
+        server.post(
+                        "/api/v1/projects/" + project + "/files?wait=true",
+                        IntStream.range(0, 360)
+                                .mapToObj(i -> now.minusSeconds(3600 - 10L * i)
+                                        + (i < 350 ? " INFO paid\n" : " ERROR the ledger is locked\n"))
+                                .collect(Collectors.joining()))
+                .ok();
+
+        LiveIncidentMonitor.Result result = monitor.evaluate(project, window, AnomalySensitivity.MEDIUM);
+        assertThat(result.isComplete()).isFalse();
+        assertThat(result.others()).anyMatch(each -> "the ledger is locked".equals(each.template()));
     }
 
     @Test

@@ -25,7 +25,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -47,22 +46,29 @@ public final class LiveIncidentMonitor {
     /**
      * @param incidents those of the last two hours
      * @param others the findings on pattern counts in the window, without those of restarts
-     * @param hasBaseline false while older records are still to be read, so that an incident can be missing
+     * @param isComplete false while records are still to be read, so that an incident can be missing
      */
-    public record Result(List<LogIncident> incidents, List<AnomalyFinding> others, boolean hasBaseline) {}
+    public record Result(List<LogIncident> incidents, List<AnomalyFinding> others, boolean isComplete) {}
 
     private record Key(String project, long createdMillis, Set<String> deletedFiles) {}
 
     private final LogProjectStore store;
+    private final Duration readTimeMax;
     /** Guarded by this. The least recently used comes first. */
     private final Map<Key, Reader> readers = new LinkedHashMap<>(16, 0.75f, true);
 
     public LiveIncidentMonitor(LogProjectStore store) {
-        this.store = store;
+        this(store, STEP_TIME_MAX);
     }
 
-    /** Empty while it is behind the newest records. */
-    public Optional<Result> evaluate(String project, Duration window, AnomalySensitivity sensitivity) {
+    /** @param readTimeMax for one evaluation */
+    public LiveIncidentMonitor(LogProjectStore store, Duration readTimeMax) {
+        this.store = store;
+        this.readTimeMax = readTimeMax;
+    }
+
+    /** While it is behind the newest records, it has only the findings on stored pattern counts. */
+    public Result evaluate(String project, Duration window, AnomalySensitivity sensitivity) {
         Key key = new Key(
                 project,
                 store.metadata().project(project).createdMillis(),
@@ -96,18 +102,15 @@ public final class LiveIncidentMonitor {
 
         private long older = -1;
 
-        synchronized Optional<Result> evaluate(LogProjectRooms rooms, Duration window, AnomalySensitivity sensitivity) {
+        synchronized Result evaluate(LogProjectRooms rooms, Duration window, AnomalySensitivity sensitivity) {
             long now = store.nowMillis();
             PatternLookup known = new StoredPatternReader(rooms).known();
             signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, known);
             boolean isCurrent = read(rooms, known, now);
             bytes = PROJECT_BYTES_MIN + signals.bytes();
-            if (!isCurrent) {
-                return Optional.empty();
-            }
             List<AnomalyFinding> others = RecentAnomalyDetector.recent(store, rooms.project(), window, sensitivity);
-            if (signals.services.isEmpty()) {
-                return Optional.of(new Result(List.of(), others, older < 0));
+            if (!isCurrent || signals.services.isEmpty()) {
+                return new Result(List.of(), others, isCurrent && older < 0);
             }
             AnomalyDetector.Options options = new AnomalyDetector.Options(
                     sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
@@ -116,12 +119,12 @@ public final class LiveIncidentMonitor {
             Set<String> limits = new HashSet<>();
             List<LogIncident> incidents =
                     new IncidentDetector(baseline).incidents(Progress.within(STEP_TIME_MAX), limits);
-            return Optional.of(new Result(
+            return new Result(
                     incidents,
                     others.stream()
                             .filter(each -> !baseline.isOfRestart(each, MINUTE_MILLIS))
                             .toList(),
-                    older < 0 && limits.isEmpty()));
+                    older < 0 && limits.isEmpty());
         }
 
         /** Returns whether it has reached the newest record. */
@@ -139,7 +142,7 @@ public final class LiveIncidentMonitor {
             }
             newer = Math.clamp(newer, room.firstOffset(), room.nextOffset());
             older = older < room.firstOffset() ? -1 : older;
-            Progress inTime = Progress.within(STEP_TIME_MAX);
+            Progress inTime = Progress.within(readTimeMax);
             while ((newer < room.nextOffset() || older >= 0) && inTime.goesOn(0)) {
                 boolean backwards = newer >= room.nextOffset();
                 EventPage<byte[]> page = rooms.records()
