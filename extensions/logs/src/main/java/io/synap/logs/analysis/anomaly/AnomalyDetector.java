@@ -183,13 +183,15 @@ public final class AnomalyDetector {
                         AnomalyDeduplicator.grouped(others, width).stream())
                 .flatMap(each -> each)
                 .filter(this::isWanted)
+                .map(each -> options.kinds().contains(each.kind())
+                        ? each
+                        : each.withKind(each.kind().general()))
                 .toList();
     }
 
-    /** A duration is a value too. */
     private boolean isWanted(AnomalyFinding finding) {
         return options.kinds().contains(finding.kind())
-                || (finding.kind() == Kind.LATENCY && options.kinds().contains(Kind.VALUE));
+                || options.kinds().contains(finding.kind().general());
     }
 
     /** The most frequent exceptions. */

@@ -68,6 +68,15 @@ public record AnomalyFinding(
         STATUS,
         LATENCY;
 
+        /** The kind that includes this one. Every release knows it. */
+        public Kind general() {
+            return switch (this) {
+                case ERROR_RATE, STATUS -> FREQUENCY;
+                case LATENCY -> VALUE;
+                case NEW_PATTERN, FREQUENCY, MIX, SESSION, VALUE, SILENCE -> this;
+            };
+        }
+
         @JsonValue
         public String text() {
             return name().toLowerCase(Locale.ROOT);
@@ -96,8 +105,17 @@ public record AnomalyFinding(
     }
 
     AnomalyFinding with(@Nullable String example, @Nullable String ofSession, List<String> related) {
+        return with(kind, example, ofSession, related);
+    }
+
+    AnomalyFinding withKind(Kind other) {
+        return with(other, recordId, session, relatedPatternIds);
+    }
+
+    private AnomalyFinding with(
+            Kind ofKind, @Nullable String example, @Nullable String ofSession, List<String> related) {
         return new AnomalyFinding(
-                kind,
+                ofKind,
                 fromMs,
                 toMs,
                 score,

@@ -65,6 +65,8 @@ final class ChangeBaseline {
             services.forEach(each -> findRestarts(each, found));
             found.forEach(
                     (from, to) -> restarts.merge(isRestart(from, from) ? restarts.lastKey() : from, to, Math::max));
+            // Otherwise the starts of many programs, as in a rollout, would hide an outage of any length.
+            restarts.entrySet().removeIf(each -> each.getValue() - each.getKey() > 3 * RESTART_MILLIS_MAX);
         }
     }
 

@@ -15,6 +15,10 @@ final class ErrorChangeDetector {
     static final long LEAD_MILLIS = 30_000;
     /** A steady error that is rare can be missing from a shorter start of a log. */
     private static final double LATE_SHARE_MAX = 0.6;
+    /** So many records of a new error count however briefly they came. */
+    private static final int BURST_RECORDS = 30;
+    /** After so many routine records, a new error is hardly the last one by chance. */
+    private static final int ROUTINE_RECORDS_MIN = 100;
 
     private final ChangeBaseline baseline;
     private final ServiceSignals.Service service;
@@ -88,6 +92,10 @@ final class ErrorChangeDetector {
         if (role == CausalRole.FATAL_FAULT) {
             return series.level != LogEntryLevel.INFO;
         }
+        if (isError(series) && events.last() - events.first() < RateRiseScan.SUSTAINED_MILLIS) {
+            return (events.count() >= BURST_RECORDS || endsFile(series))
+                    && baseline.isContinuous(new Rise(events, 0, 0));
+        }
         if (role.isCrash()
                 && events.bursts() >= 2.5
                 && events.last() - events.first() >= RateRiseScan.SUSTAINED_MILLIS) {
@@ -106,6 +114,14 @@ final class ErrorChangeDetector {
                         || (events.bursts() >= 3
                                 && late <= LATE_SHARE_MAX
                                 && chance <= baseline.options.sensitivity().rare / (isError(series) ? 2 : 20)));
+    }
+
+    private boolean endsFile(SignalSeries error) {
+        SignalTimeline routine = service.timeline(Signal.ROUTINE, "");
+        return service.isUploaded
+                && (error.level == LogEntryLevel.FATAL || error.exception != null)
+                && routine.count() >= ROUTINE_RECORDS_MIN
+                && routine.last() <= error.total.first();
     }
 
     /** The messages around the start of an incident that the service rarely has. Alone, none of them is a finding. */

@@ -9,6 +9,7 @@ import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
 import io.synap.extension.storage.CompactedTable;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.analysis.anomaly.AnomalyFinding;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
@@ -23,7 +24,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -36,8 +36,6 @@ import java.util.zip.InflaterInputStream;
  */
 final class LogAnalysisStore {
     private static final String EXACT_KIND = "exact_kind";
-    private static final Map<String, String> RELEASED_KINDS =
-            Map.of("error_rate", "frequency", "status", "frequency", "latency", "value");
 
     /** A repeated request is looked for among so many latest analyses. */
     private static final int RECENT_MAX = 1000;
@@ -236,10 +234,12 @@ final class LogAnalysisStore {
     /** An older member refuses a kind that it does not know, but ignores a further field. */
     private static ObjectNode storedForm(AnalysisReport report) {
         ObjectNode json = SnakeCaseJson.object(report);
-        for (JsonNode each : json.path("anomalies")) {
-            String kind = each.path("kind").asText();
-            if (RELEASED_KINDS.containsKey(kind)) {
-                ((ObjectNode) each).put("kind", RELEASED_KINDS.get(kind)).put(EXACT_KIND, kind);
+        for (int i = 0; i < report.anomalies().size(); i++) {
+            AnomalyFinding.Kind kind = report.anomalies().get(i).kind();
+            if (kind != kind.general()) {
+                json.withObject("/anomalies/" + i)
+                        .put("kind", kind.general().text())
+                        .put(EXACT_KIND, kind.text());
             }
         }
         return json;

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -335,6 +336,16 @@ class AnomalyDetectorTest {
         assertThat(findings(750 * MINUTE, 765 * MINUTE))
                 .extracting(AnomalyFinding::kind)
                 .containsExactly(Kind.LATENCY);
+        AnomalyDetector.Options values = new AnomalyDetector.Options(
+                AnomalySensitivity.MEDIUM,
+                Set.of(Kind.VALUE),
+                0,
+                "",
+                ZoneOffset.UTC,
+                Long.MIN_VALUE,
+                Long.MAX_VALUE,
+                10);
+        assertThat(result(log, values).kinds()).containsOnlyKeys("value");
     }
 
     @Test

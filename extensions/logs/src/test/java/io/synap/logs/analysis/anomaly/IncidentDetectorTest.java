@@ -166,6 +166,29 @@ class IncidentDetectorTest {
     }
 
     @Test
+    void aBriefBurstOfANewErrorIsFoundInAShortLog() {
+        traffic(END);
+        logs.stream("app.log", 240, 248, 10, _ -> "ERROR the coupon is unknown");
+        assertFindings("new_pattern app");
+    }
+
+    @Test
+    void theFailureThatEndsAShortFileIsFound() {
+        logs.stream("app.log", 0, END, 1, _ -> "INFO an order was paid");
+        logs.add("app.log", END, "FATAL the ledger does not balance");
+        assertFindings("new_pattern app");
+    }
+
+    @Test
+    void startsThatFollowEachOtherForMinutesExcuseNoOutage() {
+        traffic(240);
+        for (int i = 0; i < 13; i++) {
+            logs.add("init.log", 240 + 10 * i, "INFO spawned the task 7" + (char) ('a' + i));
+        }
+        assertThat(logs.findings()).extracting(each -> each.kind().text()).contains("status");
+    }
+
+    @Test
     void aRepairIsNoIncident() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", at < 200 ? 502 : 200, at < 200 ? 900 : 10));
         logs.stream("app.log", 0, 200, 2, _ -> REFUSED);
