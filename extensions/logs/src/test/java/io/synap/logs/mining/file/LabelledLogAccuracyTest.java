@@ -56,7 +56,7 @@ class LabelledLogAccuracyTest {
         if (labelled != null) {
             List<String> scores = scores(Path.of(labelled));
             assertThat(scores).as("labelled logs in " + labelled).isNotEmpty();
-            scores.forEach(System.out::println);
+            System.getLogger(getClass().getName()).log(System.Logger.Level.INFO, "\n" + String.join("\n", scores));
         }
     }
 
