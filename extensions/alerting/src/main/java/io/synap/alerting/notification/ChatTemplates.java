@@ -1,5 +1,6 @@
 package io.synap.alerting.notification;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import java.time.Instant;
@@ -90,13 +91,18 @@ final class ChatTemplates {
                 body.add(teamsLine(i == 0 ? "Default" : "None", Map.of("type", "TextRun", "text", lines.get(i))));
             }
         }
-        Object card =
-                Map.of("type", "AdaptiveCard", "version", "1.2", "body", body, "msteams", Map.of("width", "Full"));
-        return Map.of(
-                "type",
-                "message",
-                "attachments",
-                List.of(Map.of("contentType", "application/vnd.microsoft.card.adaptive", "content", card)));
+        // The schema of a workflow's trigger requires contentUrl.
+        ObjectNode attachment = SnakeCaseJson.object()
+                .put("contentType", "application/vnd.microsoft.card.adaptive")
+                .putNull("contentUrl");
+        ObjectNode card = attachment
+                .putObject("content")
+                .put("$schema", "http://adaptivecards.io/schemas/adaptive-card.json")
+                .put("type", "AdaptiveCard")
+                .put("version", "1.2");
+        card.set("body", SnakeCaseJson.tree(body));
+        card.putObject("msteams").put("width", "Full");
+        return Map.of("type", "message", "attachments", List.of(attachment));
     }
 
     private static Map<String, Object> teamsLine(String spacing, Object run) {

@@ -127,6 +127,8 @@ class AlertChannelTypesTest {
 
         assertThat(message.findValuesAsText("type"))
                 .containsOnly("message", "AdaptiveCard", "RichTextBlock", "TextRun");
+        assertThat(message.at("/attachments/0/contentUrl")).hasToString("null");
+        assertThat(message.at("/attachments/0/content/$schema").asText()).endsWith("/adaptive-card.json");
         assertThat(SnakeCaseJson.write(message)).hasSizeLessThan(14_000);
         assertThat(calls.get(1).body()).isEqualTo(message);
     }
