@@ -28,7 +28,7 @@ import java.util.function.BiFunction;
 /** The channels of all projects with their queues. It delivers while this server may write. Thread-safe. */
 public final class NotificationDispatcher {
     /** Of one queue, and also of its dead letters. */
-    private static final int MESSAGES_MAX = 1000;
+    static final int MESSAGES_MAX = 1000;
 
     private final AlertCounters counters;
     private final LogProjectStore store;

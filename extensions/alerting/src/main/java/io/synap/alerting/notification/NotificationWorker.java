@@ -4,6 +4,7 @@ import io.synap.client.codec.Codec;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
+import io.synap.client.queue.PublishOptions;
 import io.synap.client.queue.QueueStats;
 import io.synap.extension.http.DeliveryException;
 import io.synap.extension.text.SnakeCaseJson;
@@ -34,7 +35,6 @@ final class NotificationWorker {
 
     static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
 
-    private static final int UNFINISHED_MAX = 100;
     private static final int ERROR_BYTES_MAX = 1000;
     private static final long NO_MESSAGE = -1;
     private static final Logger LOG = LoggerFactory.getLogger(NotificationWorker.class);
@@ -214,15 +214,45 @@ final class NotificationWorker {
         } else if (isFinal) {
             queues.reject(delivery, error);
         } else {
-            unfinished.put(delivery.messageId(), progress);
-            if (unfinished.size() > UNFINISHED_MAX) {
-                unfinished.pollFirstEntry();
-            }
-            queues.nack(delivery, Nack.withBackoff().because(error));
+            retry(channel.get(), delivery, progress, error);
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
         ended(new Attempt(delivery.messageId(), store.nowMillis(), error));
         pause(channel, pause);
+    }
+
+    /**
+     * An e-mail that some recipients have is queued again without its ordering key. Otherwise one full mailbox would delay the later
+     * notifications of the rule for all recipients.
+     */
+    private void retry(
+            NotificationChannel channel, Delivery<byte[]> delivery, DeliveryProgress progress, String error) {
+        remember(delivery.messageId(), progress);
+        int attemptsLeft = delivery.maxDeliveries() - delivery.deliveryCount();
+        boolean isPartlyMailed =
+                channel.type().equals(NotificationChannel.EMAIL) && progress.done.size() > progress.refusals.size();
+        if (isPartlyMailed && attemptsLeft > 0 && delivery.orderingKey().isPresent()) {
+            PublishOptions unordered =
+                    PublishOptions.none().maxDeliveries(attemptsLeft).delay(Duration.ofMillis(channel.backoffMs()));
+            remember(
+                    queues.publish(channel.queue(), delivery.payload(), unordered)
+                            .messageId(),
+                    progress);
+            queues.ack(delivery);
+            unfinished.remove(delivery.messageId());
+        } else {
+            queues.nack(delivery, Nack.withBackoff().because(error));
+            if (attemptsLeft == 0) {
+                unfinished.remove(delivery.messageId());
+            }
+        }
+    }
+
+    private void remember(long messageId, DeliveryProgress progress) {
+        unfinished.putLast(messageId, progress);
+        if (unfinished.size() > NotificationDispatcher.MESSAGES_MAX + 1) {
+            unfinished.pollFirstEntry();
+        }
     }
 
     /** A rate limit applies to the notifications of all rules. A change of the channel ends the pause. */

@@ -18,9 +18,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,7 +108,7 @@ class AlertMailTest {
     @Test
     void unknownRecipientIsReportedAndADeferredOneIsRetriedAlone() {
         List<String> accepted = new CopyOnWriteArrayList<>();
-        AtomicInteger deferrals = new AtomicInteger(2);
+        AtomicBoolean defers = new AtomicBoolean(true);
         Vertx vertx = Vertx.vertx();
         int port = vertx.createNetServer()
                 .connectHandler(socket -> {
@@ -116,7 +117,7 @@ class AlertMailTest {
                         String line = bytes.toString();
                         if (line.startsWith("RCPT TO:<gone")) {
                             socket.write("550 no such user\r\n");
-                        } else if (line.startsWith("RCPT TO:<grey") && deferrals.getAndDecrement() > 0) {
+                        } else if (line.startsWith("RCPT TO:<grey") && defers.get()) {
                             socket.write("450 greylisted\r\n");
                         } else if (line.matches("(EHLO|HELO|MAIL|RCPT|DATA|QUIT).*|\\.")) {
                             accepted.add(line);
@@ -143,14 +144,24 @@ class AlertMailTest {
                             "{'id':'r','type':'pattern','interval_ms':1000,'channels':['c']}".replace('\'', '"'))
                     .ok();
             server.post(project + "/logs", "failed").ok();
+            Eventually.until(() -> accepted.contains("."));
+            // The alert resolves while its firing is still deferred.
+            server.delete(project + "/alerts/rules/r").ok();
+            Eventually.until(() -> Collections.frequency(accepted, ".") == 2);
+            defers.set(false);
             String letters = project + "/alerts/channels/c/dead-letters";
             Eventually.untilAskingRarely(
-                    () -> !server.get(letters).ok().path("data").isEmpty());
+                    () -> server.get(letters).ok().path("data").size() == 2);
 
             assertThat(server.get(letters).text()).contains("sent to 2 of 3", "gone@a.test: 550 no such user");
             assertThat(accepted)
-                    .filteredOn(line -> line.matches("RCPT.*|\\."))
-                    .startsWith("RCPT TO:<ann@a.test>", ".", "RCPT TO:<grey@a.test>", ".");
+                    .filteredOn(line -> line.startsWith("RCPT"))
+                    .containsExactly(
+                            "RCPT TO:<ann@a.test>",
+                            "RCPT TO:<ann@a.test>",
+                            "RCPT TO:<grey@a.test>",
+                            "RCPT TO:<grey@a.test>");
+            assertThat(Collections.frequency(accepted, ".")).isEqualTo(4);
         } finally {
             vertx.close().await();
         }
