@@ -9,6 +9,7 @@ import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.socket.HalfCloseHandler;
 import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.transport.http.grpc.GrpcPortHint;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
@@ -69,6 +70,9 @@ final class HttpConnectionTracker {
         if (!http2) {
             context.pipeline().addBefore(context.name(), "state", state);
             HalfCloseHandler.allow(context.channel(), true);
+            if (!connection.isSsl()) {
+                context.pipeline().addBefore(context.name(), "grpc-hint", new GrpcPortHint());
+            }
         }
         // A limited number of connections above the limit is accepted, to send them an error.
         if (beyond > 0) {

@@ -13,12 +13,14 @@ import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.value.BoundedJsonParser;
 import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonResultEncoder;
+import io.synap.server.transport.http.grpc.GrpcPortHint;
 import io.synap.server.transport.http.header.ContentTypes;
 import io.synap.server.transport.http.header.CorsOriginGuard;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.grpc.common.GrpcStatus;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -323,6 +325,13 @@ final class HttpRequestDispatcher {
         Set<String> methods = routes.methodsAt(exchange.path());
         if (methods.isEmpty() && sockets.find(HttpMethod.GET, exchange) != null) {
             exchange.fail(ErrorCode.UPGRADE_REQUIRED, ErrorCode.UPGRADE_REQUIRED.message());
+            return;
+        }
+        if (exchange.path().startsWith("/opentelemetry.proto.")) {
+            String hint = GrpcPortHint.report(exchange.connection.address());
+            exchange.fail(ErrorCode.ROUTE_NOT_FOUND, hint);
+            exchange.replyHeader("grpc-status", Integer.toString(GrpcStatus.UNIMPLEMENTED.code))
+                    .replyHeader("grpc-message", hint);
             return;
         }
         if (methods.isEmpty()) {

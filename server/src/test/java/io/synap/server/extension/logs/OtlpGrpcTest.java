@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.server.Eventually;
 import io.synap.server.TestPorts;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.lifecycle.TestServer;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -18,7 +19,13 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.net.URLDecoder;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -124,6 +131,34 @@ class OtlpGrpcTest {
         assertThat(call("metrics.v1.MetricsService", "identity", frame(0, EXPORT))
                         .status())
                 .startsWith("12 ");
+    }
+
+    @Test
+    void grpcClientAtTheHttpPortIsToldTheSetting() throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), TestServer.httpPort(SERVER.server()))) {
+            socket.setSoTimeout(30_000);
+            socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
+            socket.shutdownOutput();
+            assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                    .contains("http.grpc_port");
+        }
+        assertThat(SERVER.post("/opentelemetry.proto.collector." + LOGS + "/Export", "")
+                        .header("grpc-message"))
+                .contains("http.grpc_port");
+    }
+
+    /** Java's client asks for an upgrade to HTTP/2. */
+    @Test
+    void httpClientAtTheGrpcPortIsToldTheSetting() throws IOException, InterruptedException {
+        try (var http = java.net.http.HttpClient.newHttpClient()) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + PORT + "/v1/logs"))
+                    .header("content-type", "application/x-protobuf")
+                    .timeout(Duration.ofSeconds(30))
+                    .POST(HttpRequest.BodyPublishers.ofByteArray(EXPORT))
+                    .build();
+            assertThat(http.send(request, HttpResponse.BodyHandlers.ofString()).body())
+                    .contains("http.port");
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.synap.server.transport.http.grpc;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.common.GrpcStatus;
@@ -39,7 +40,8 @@ public final class OtlpGrpcService implements Handler<HttpServerRequest> {
 
     @Override
     public void handle(HttpServerRequest request) {
-        if (request.version() != HttpVersion.HTTP_2) {
+        String type = Objects.requireNonNullElse(request.getHeader(HttpHeaders.CONTENT_TYPE), "");
+        if (request.version() != HttpVersion.HTTP_2 || !type.startsWith("application/grpc")) {
             request.response()
                     .setStatusCode(400)
                     .end("this port serves gRPC; send OTLP/HTTP to http.port\n")
