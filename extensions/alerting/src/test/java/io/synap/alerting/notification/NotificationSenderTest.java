@@ -90,6 +90,7 @@ class NotificationSenderTest {
                 .hasMessageEndingWith("the host my_hooks:81");
         assertThatThrownBy(() -> WebhookClient.url("http://my_hooks:80@other_host/"))
                 .hasMessageContaining("url must be");
+        assertThatThrownBy(() -> send("https://my_hooks/", "my_hooks")).hasMessageContaining("underscore");
         send(WebhookClient.url("http://my_hooks:81/"), "my_hooks:81");
         assertThat(outside.connected).containsExactly("192.0.2.7");
     }

@@ -71,10 +71,15 @@ public final class AllowedHosts {
         }
     }
 
-    /** @throws SynapException if the host of the URL is not allowed */
+    /** @throws SynapException if the host of the URL is not allowed, or cannot have a certificate */
     public void check(URI url) {
         if (!isListed(host(url), port(url))) {
             throw new SynapException(refusal, setting + " does not have the host " + host(url) + ":" + port(url));
+        }
+        if (url.getScheme().equalsIgnoreCase("https") && host(url).contains("_")) {
+            throw new SynapException(
+                    refusal,
+                    "Java accepts no certificate for " + host(url) + "; HTTPS needs a host name without an underscore");
         }
     }
 
