@@ -68,6 +68,11 @@ class ClusterStateTest {
         assertThat(follower.redis("CONFIG", "SET", "timeout", "700")).isEqualTo("OK");
         assertSetting(follower, "timeout", "700");
         assertSetting(leader(), "timeout", "0");
+        Eventually.untilAskingRarely(
+                () -> follower.ask("POST /api/v1/projects {\"id\":\"shop\"}").has("id"));
+        assertThat(createChannel(follower, "slack", "{}")).contains("FEATURE_NOT_READY");
+        assertThat(createChannel(follower, "webhook", "{\"a\":\"b\"}")).contains("FEATURE_NOT_READY");
+        assertThat(createChannel(follower, "webhook", "{}")).contains("created_ms");
 
         // Each member has the later value of one setting, so the order of their commits does not matter.
         leader().redis("CONFIG", "SET", "timeout", "750", EVENTS, "Kg");
@@ -148,6 +153,14 @@ class ClusterStateTest {
                 .contains("\"value\":\"KEA\",\"source\":\"cluster\"");
     }
 
+    /** No rule uses the channel, so its URL is never called. */
+    private static String createChannel(InProcessServerFixture member, String type, String headers) {
+        return member.ask(
+                        "POST /api/v1/projects/shop/alerts/channels {\"id\":\"c\",\"type\":\"%s\",\"headers\":%s,\"url\":\"http://127.0.0.1:%d\"}"
+                                .formatted(type, headers, member.httpPort()))
+                .toString();
+    }
+
     private void startNext() throws IOException {
         members.add(start(members.size()));
     }
@@ -164,6 +177,7 @@ class ClusterStateTest {
                         "http.port=0",
                         "resp.port=0",
                         "replication.port=0",
+                        "logs.webhook_hosts=[127.0.0.1]",
                         "cluster.enabled=true",
                         "cluster.node=n" + number,
                         "cluster.spare=" + spare,
