@@ -172,7 +172,10 @@ final class StructuredLogFields {
         }
         boolean needsMessage = !hasMessage && searchesMessage;
         if (needsMessage || entryBuilder.timeNanos == 0 || entryBuilder.level == LogEntryLevel.UNKNOWN) {
+            boolean lackedLevel = entryBuilder.level == LogEntryLevel.UNKNOWN;
             hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
+            // rsyslog names the severity, which is the same for all of a program's standard output.
+            entryBuilder.isLevelOfOutput |= lackedLevel && "info".equals(get("priority"));
         }
         // Such fields can be a body that a message quotes.
         entryBuilder.isHeadless |= isLine

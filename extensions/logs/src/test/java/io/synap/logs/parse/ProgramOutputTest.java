@@ -142,6 +142,15 @@ class ProgramOutputTest {
     }
 
     @Test
+    void aLevelInTheMessageWinsOverThePriorityOfRsyslog() {
+        assertThat(entries("""
+            {"message":"ERROR failed","priority":"info"}
+            {"message":"no error","priority":"info"}
+            {"message":"ERROR failed","priority":"info","level":"debug"}
+            """)).containsExactly("error 1 ERROR failed", "info 1 no error", "debug 1 ERROR failed");
+    }
+
+    @Test
     void aBodyCanBeUnwrapped() {
         assertThat(LogStreamParser.unwrap("web-1  | 2026-03-01T10:00:00.123456789Z a\n"
                         + "{\"log\":\"\\tb\\n"
