@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class ServiceSignals {
 
     private static final List<String> UNITLESS_DURATIONS =
             List.of("duration", "latency", "elapsed", "response_time", "took");
+    private static final Pattern REASON = Pattern.compile("[A-Za-z][a-z/-]{1,20}(?: [a-z/-]{1,20}){1,7}");
     private static final int CELLS_MAX = 1024;
     private static final int CELLS_MIN = 2;
     private static final int BYTES_PER_SERIES = 2500;
@@ -195,9 +197,9 @@ final class ServiceSignals {
         LoggedException exception = seen.exception;
         String detail = seen.record.entry().level().text();
         String pattern = exception == null || exception.origin().isEmpty() ? seen.record.patternId() : "";
-        if (exception != null) {
-            detail += " " + exception.type() + " " + exception.origin();
-            String wording = exception.wording();
+        String wording = exception == null ? reason(seen.record.entry()) : exception.wording();
+        if (exception != null || !wording.isEmpty()) {
+            detail += exception == null ? "" : " " + exception.type() + " " + exception.origin();
             Set<String> known = service.wordings.getOrDefault(pattern + detail, new HashSet<>());
             if (known.size() < WORDINGS_MAX && seriesCount < seriesMax && known.add(wording)) {
                 service.wordings.put(pattern + detail, known);
@@ -205,6 +207,15 @@ final class ServiceSignals {
             detail += known.contains(wording) ? " " + wording : "";
         }
         return new SignalSeries.Key(Signal.MESSAGE, "", pattern, detail, 0);
+    }
+
+    /** A reason such as "Permission denied" can be a variable of its pattern. Empty if the entry has none. */
+    private static String reason(ParsedLogEntry entry) {
+        int colon = entry.level().compareTo(LogEntryLevel.WARN) < 0
+                ? -1
+                : entry.message().lastIndexOf(": ");
+        String tail = colon < 0 ? "" : entry.message().substring(colon + 2);
+        return REASON.matcher(tail).matches() ? tail : "";
     }
 
     private void count(Service service, SignalSeries.Key key, Observation seen, double value, boolean isEvidence) {

@@ -189,6 +189,21 @@ class IncidentDetectorTest {
     }
 
     @Test
+    void anotherReasonOfASteadyErrorIsNew() {
+        SyntheticLog log = new SyntheticLog(7);
+        AnomalyDetector detector = new AnomalyDetector(SyntheticLog.UNKNOWN, AnomalyDetector.Options.DEFAULT);
+        for (int i = 0; i < END; i++) {
+            detector.add(log.make(
+                    i * 1000L, "failed to write: <*>", i < 240 ? "Permission denied" : "No space left on device", i));
+        }
+        assertThat(detector.result(_ -> true).findings())
+                .extracting(each -> change(each).evidence())
+                .singleElement()
+                .asString()
+                .contains("No space left");
+    }
+
+    @Test
     void aRepairIsNoIncident() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", at < 200 ? 502 : 200, at < 200 ? 900 : 10));
         logs.stream("app.log", 0, 200, 2, _ -> REFUSED);
