@@ -72,7 +72,9 @@ final class AnomalyAlertCondition implements AlertCondition {
             if (!known.isEmpty() || incident.findings().stream().anyMatch(each -> counts(each, moment))) {
                 others.removeAll(repeats);
                 AnomalyFinding cause = incident.findings().getFirst();
-                if (incident.toMillis() > fromMillis) {
+                // No records arrive while the server is down, which is no recovery.
+                boolean isUnobserved = !known.isEmpty() && fromMillis < moment.awakeMillis() && incident.isOngoing();
+                if (incident.toMillis() > fromMillis || isUnobserved) {
                     (known.isEmpty() ? List.of(labels(cause)) : known)
                             .forEach(labels -> found.putIfAbsent(labels, cause));
                 }

@@ -278,9 +278,15 @@ class AlertRulesTest {
     @Test
     void anOutageNotifiesOnceAlsoAcrossAFailover() {
         project.send(requests(1800, 200));
+        CLOCK.advance(Duration.ofMinutes(5));
+        project.send(requests(300, 502));
         project.rule("'type':'anomaly','window_ms':60000,'cooldown_ms':0");
-        for (int step = 0; step < 12; step++) {
+        for (int step = 1; step < 12; step++) {
             CLOCK.advance(Duration.ofMinutes(5));
+            if (step % 3 == 0) {
+                // Before the shipper has sent the records of the pause.
+                project.evaluate();
+            }
             project.send(requests(300, step < 9 ? 502 : 200));
             if (step == 4) {
                 project.pause(Duration.ofSeconds(1));

@@ -27,6 +27,12 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
                 || other.fromMs() <= fromMillis + margin + (isNewError ? ONSET_MILLIS : EXCLUSIVE_MILLIS);
     }
 
+    /** Whether it lasts until the last record. */
+    public boolean isOngoing() {
+        return findings.stream()
+                .anyMatch(each -> each.change() != null && each.change().ongoing());
+    }
+
     public boolean hasPattern(String id) {
         return findings.stream()
                 .anyMatch(each ->
