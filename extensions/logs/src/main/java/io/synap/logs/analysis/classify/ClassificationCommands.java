@@ -161,9 +161,7 @@ public final class ClassificationCommands {
         ClassificationRuleStore.Content stored = room(request).read();
         PatternClassifier classifier = PatternClassifier.of(
                 new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
-        String template = new PatternMiner(Long.MAX_VALUE, _ -> {})
-                .add(entry.message(), entry.body())
-                .template();
+        String template = new PatternMiner(Long.MAX_VALUE, _ -> {}).add(entry).template();
         ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));
     }

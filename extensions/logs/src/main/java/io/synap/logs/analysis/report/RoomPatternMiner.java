@@ -52,14 +52,14 @@ final class RoomPatternMiner {
 
     /** Comes before {@link #forEach}. */
     void mine(FilteredLogScan.Progress progress) {
-        var _ = entries((_, entry) -> miner.add(entry.message(), entry.body()), progress);
+        var _ = entries((_, entry) -> miner.add(entry), progress);
     }
 
     /** As {@link FilteredLogScan#forEach}. */
     boolean forEach(Consumer<Found> reader, FilteredLogScan.Progress progress) {
         return entries(
                 (event, entry) -> {
-                    LogPattern pattern = miner.add(entry.message(), entry.body());
+                    LogPattern pattern = miner.add(entry);
                     Found record = new Found(
                             rooms.project(),
                             event.streamId(),

@@ -2,6 +2,7 @@ package io.synap.logs.analysis.signal;
 
 import io.synap.extension.http.EndpointNormalizer;
 import io.synap.extension.text.TextTruncation;
+import io.synap.logs.mining.pattern.HttpRequestAttributes;
 import io.synap.logs.parse.ParsedLogEntry;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -15,32 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param hasOwnMessage whether the record says more than an access log does
  */
 public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
-    private static final List<String> STATUSES = List.of(
-            "status",
-            "status_code",
-            "statusCode",
-            "StatusCode",
-            "res.statusCode",
-            "http.status_code",
-            "http.response.status_code",
-            "http.status",
-            "http_status",
-            "response_code");
-    private static final List<String> PATHS = List.of(
-            "http.route",
-            "route",
-            "path",
-            "url",
-            "uri",
-            "req.url",
-            "url.path",
-            "http.target",
-            "http.path",
-            "request_uri",
-            "RequestPath",
-            "endpoint");
-    private static final List<String> METHODS =
-            List.of("method", "req.method", "http.request.method", "http.method", "request_method", "RequestMethod");
     private static final Pattern IN_MESSAGE = Pattern.compile(
             "\\b(GET|POST|PUT|PATCH|DELETE|HEAD) (/[^\\s\"]*+)(?: HTTP/[\\d.]++)?[^\\d]{1,20}+([1-5]\\d\\d)(?![\\w.]|"
                     + " ms)");
@@ -50,16 +25,16 @@ public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
 
     /** Null if the entry has no HTTP status. */
     public static @Nullable LoggedRequest of(ParsedLogEntry entry) {
-        String status = first(entry, STATUSES);
+        String status = first(entry, HttpRequestAttributes.STATUSES);
         String message = entry.message();
         if (status.length() == 3
                 && status.chars().allMatch(each -> each >= '0' && each <= '9')
                 && status.charAt(0) <= '5') {
-            String path = first(entry, PATHS);
+            String path = first(entry, HttpRequestAttributes.PATHS);
             return new LoggedRequest(
-                    route(first(entry, METHODS), path),
+                    route(first(entry, HttpRequestAttributes.METHODS), path),
                     Integer.parseInt(status),
-                    path.isEmpty() || !message.contains(path));
+                    path.isEmpty() || !(message.contains(path) || HttpRequestAttributes.isGeneric(message)));
         }
         if (!message.contains(" /")) {
             return null;
@@ -75,13 +50,7 @@ public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
 
     /** The first of these attributes that the entry has; empty if it has none. */
     static String first(ParsedLogEntry entry, List<String> names) {
-        for (String name : names) {
-            String value = entry.fields().get(name);
-            if (value != null && !value.isBlank()) {
-                return value;
-            }
-        }
-        return "";
+        return HttpRequestAttributes.first(entry.fields(), names);
     }
 
     private static String route(String method, String target) {

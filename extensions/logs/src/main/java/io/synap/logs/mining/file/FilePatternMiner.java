@@ -88,7 +88,7 @@ public final class FilePatternMiner {
         // The result has no times, so any zone will do.
         for (ParsedLogEntry entry : parser.parse(lines, ZoneOffset.UTC, System.currentTimeMillis())) {
             if (!entry.continuation()) {
-                pattern = miner.add(entry.message(), entry.body()).number();
+                pattern = miner.add(entry).number();
             }
             for (int i = 0; i < entry.lines(); i++) {
                 assignments.line(pattern);

@@ -16,6 +16,12 @@ final class HttpRequestTokenizer {
     /** A segment with so many hyphens is a title. */
     private static final int SLUG_HYPHENS_MIN = 3;
 
+    // Sets of characters below 64, as bits.
+    private static final long FIELD_ENDS = 1L << ' ' | 1L << '"';
+    private static final long PATH_ENDS = 1L << '?' | 1L << '#' | 1L << ';';
+    private static final long STATUS_ENDS = 1L << ' ' | 1L << ',';
+    private static final long SEGMENT_ENDS = 1L << '/';
+
     private HttpRequestTokenizer() {}
 
     /** The positions from the method to the status, as bits. */
@@ -39,12 +45,13 @@ final class HttpRequestTokenizer {
         while (target < end && line.charAt(target) >= 'A' && line.charAt(target) <= 'Z') {
             target++;
         }
-        if (!(line.startsWith(" /", target) || line.startsWith(" http", target))
+        if (target - method < "GET".length()
+                || !(line.startsWith(" /", target) || line.startsWith(" http", target))
                 || !METHODS.contains(line, method, target++)) {
             return from;
         }
-        int targetEnd = endOf(line, target, end, " \"");
-        int close = line.startsWith(" HTTP/", targetEnd) ? endOf(line, targetEnd + 1, end, " \"") : targetEnd;
+        int targetEnd = endOf(line, target, end, FIELD_ENDS);
+        int close = line.startsWith(" HTTP/", targetEnd) ? endOf(line, targetEnd + 1, end, FIELD_ENDS) : targetEnd;
         int status = close + (method > from ? 2 : 1);
         if (!isStatus(line, status, end) || (method > from && line.charAt(close) != '"')) {
             return from;
@@ -53,7 +60,7 @@ final class HttpRequestTokenizer {
             tokens.mark(from, method);
         }
         tokens.keyword(method, target - 1, target - 1);
-        route(line, target, endOf(line, target, targetEnd, "?#;"), tokens);
+        route(line, target, endOf(line, target, targetEnd, PATH_ENDS), tokens);
         if (method > from) {
             tokens.mark(close, close + 1);
         }
@@ -64,7 +71,7 @@ final class HttpRequestTokenizer {
     private static boolean isStatus(String line, int from, int end) {
         return from + STATUS_CHARS <= end
                 && line.charAt(from - 1) == ' '
-                && endOf(line, from, end, " ,") == from + STATUS_CHARS
+                && endOf(line, from, end, STATUS_ENDS) == from + STATUS_CHARS
                 && line.charAt(from) >= '1'
                 && line.charAt(from) <= '5'
                 && Character.isDigit(line.charAt(from + 1))
@@ -84,43 +91,54 @@ final class HttpRequestTokenizer {
     private static void route(String line, int from, int to, LogMessageTokens tokens) {
         int slash = from;
         if (line.charAt(from) != '/') {
-            slash = endOf(line, Math.min(to, from + "https://".length()), to, "/");
+            slash = endOf(line, Math.min(to, from + "https://".length()), to, SEGMENT_ENDS);
             tokens.segment(from, slash, true);
         }
         for (int count = 1; slash < to; count++) {
-            int next = count == SEGMENTS_MAX ? to : endOf(line, slash + 1, to, "/");
+            int next = count == SEGMENTS_MAX ? to : endOf(line, slash + 1, to, SEGMENT_ENDS);
             tokens.slash(slash);
             if (next > slash + 1) {
-                tokens.segment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line.substring(slash + 1, next)));
+                tokens.segment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line, slash + 1, next));
             }
             slash = next;
         }
     }
 
-    private static boolean isParameter(String segment) {
+    private static boolean isParameter(String line, int from, int to) {
         int hyphens = 0;
-        boolean isWord = true;
-        for (int i = 0; i < segment.length(); i++) {
-            char each = segment.charAt(i);
-            if (each == '%' || each == '<' || Character.isISOControl(each) || i == SEGMENT_CHARS_MAX) {
-                return true;
+        int digits = 0;
+        int dot = to;
+        for (int i = from; i < to; i++) {
+            char each = line.charAt(i);
+            if (each < 'A' || each > 'z') {
+                if (each == '%' || each == '<' || (each == '@' && i > from) || Character.isISOControl(each)) {
+                    return true;
+                }
+                hyphens += each == '-' ? 1 : 0;
+                digits += each >= '0' && each <= '9' ? 1 : 0;
+                dot = each == '.' && i > from ? i : dot;
             }
-            hyphens += each == '-' ? 1 : 0;
-            isWord &= each >= 'a';
         }
-        int dot = segment.lastIndexOf('.');
-        return !isWord
-                && (hyphens >= SLUG_HYPHENS_MIN
-                        || EndpointNormalizer.isId(segment)
-                        || (dot > 0 && ASSETS.contains(segment, dot + 1, segment.length())));
+        return digits == to - from
+                || to - from > SEGMENT_CHARS_MAX
+                || hyphens >= SLUG_HYPHENS_MIN
+                || ASSETS.contains(line, dot + 1, to)
+                || (digits > 0 && isId(line, from, dot, to));
     }
 
-    private static int endOf(String line, int from, int end, String delimiters) {
-        int first = end;
-        for (int i = 0; i < delimiters.length() && from < first; i++) {
-            int found = line.indexOf(delimiters.charAt(i), from, first);
-            first = found < 0 ? first : found;
+    /** An id can have a file extension, as 7.json has. */
+    private static boolean isId(String line, int from, int dot, int to) {
+        return EndpointNormalizer.isId(line.substring(from, dot))
+                || (dot < to && EndpointNormalizer.isId(line.substring(from, to)));
+    }
+
+    private static int endOf(String line, int from, int end, long delimiters) {
+        for (int i = from; i < end; i++) {
+            char each = line.charAt(i);
+            if (each < Long.SIZE && (delimiters >>> each & 1) != 0) {
+                return i;
+            }
         }
-        return first;
+        return end;
     }
 }

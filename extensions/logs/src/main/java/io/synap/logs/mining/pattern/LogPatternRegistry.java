@@ -1,6 +1,7 @@
 package io.synap.logs.mining.pattern;
 
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -75,18 +76,28 @@ public final class LogPatternRegistry {
      * @param body the whole entry, for examples
      */
     public Mined add(String message, long timeMillis, long receivedMillis, String level, String body) {
-        return addAgain("", message, timeMillis, receivedMillis, level, body);
+        return count("", miner.add(message, body, Map.of()), timeMillis, receivedMillis, level, body);
     }
 
     /**
-     * As {@link #add}, for a stored record after {@link #reset}. The id in the record leads to the entry's pattern afterwards,
+     * Counts a parsed entry, or a stored record after {@link #reset}. The id in the record leads to the entry's pattern afterwards,
      * unless another pattern has it.
      *
      * @param formerId empty if the record has none
      */
-    public Mined addAgain(
-            String formerId, String message, long timeMillis, long receivedMillis, String level, String body) {
-        LogPattern pattern = miner.add(message, body);
+    public Mined add(String formerId, ParsedLogEntry entry, long receivedMillis) {
+        long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
+        return count(
+                formerId,
+                miner.add(entry),
+                millis,
+                receivedMillis,
+                entry.level().text(),
+                entry.body());
+    }
+
+    private Mined count(
+            String formerId, LogPattern pattern, long timeMillis, long receivedMillis, String level, String body) {
         LogMessageTokens tokens = miner.tokens();
         PatternRegistryEntry trackedPattern = pageOf(pattern);
         boolean hasValues = tokens.alignWith(pattern.tokens());

@@ -1,8 +1,6 @@
 package io.synap.logs.mining.pattern;
 
 import io.synap.logs.parse.KeywordSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Finds the header of a line that another logger has wrapped: a time of day and a level, among threads, loggers and ids in any
@@ -15,18 +13,34 @@ final class NestedHeader {
     /** Before the time and the level are complete, such as a host and a program. */
     private static final int WORDS_MAX = 2;
 
-    /** Network devices name each log statement by facility, severity and mnemonic: {@code %LINK-3-UPDOWN}. */
-    private static final Pattern CODE = Pattern.compile("%[A-Z][-\\w]{1,30}-[0-7]-\\w{1,40}+");
+    private static final int CODE_CHARS_MAX = 75;
 
     private NestedHeader() {}
 
-    /** The end of the message code that starts here; {@code from} if none does. */
+    /**
+     * The end of the message code that starts here; {@code from} if none does. Network devices name each log statement by facility,
+     * severity and mnemonic: {@code %LINK-3-UPDOWN}.
+     */
     static int codeEnd(String line, int from) {
-        if (!line.startsWith("%", from)) {
+        int end = Math.min(line.length(), from + CODE_CHARS_MAX);
+        if (from < 0 || from + 1 >= end || line.charAt(from) != '%' || !Character.isUpperCase(line.charAt(from + 1))) {
             return from;
         }
-        Matcher code = CODE.matcher(line).region(from, line.length());
-        return code.lookingAt() ? code.end() : from;
+        int mnemonic = end;
+        int next = from + 2;
+        for (; next < end; next++) {
+            char each = line.charAt(next);
+            if (each == '-' && mnemonic == end) {
+                char severity = line.charAt(next - 1);
+                boolean isSeverity =
+                        next > from + 4 && severity >= '0' && severity <= '7' && line.charAt(next - 2) == '-';
+                mnemonic = isSeverity ? next + 1 : end;
+            } else if (each != '_'
+                    && (CharacterKinds.kind(each) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
+                break;
+            }
+        }
+        return next > mnemonic ? next : from;
     }
 
     /** The message, after its code if the parser has taken that as a part of the header. */
@@ -41,7 +55,7 @@ final class NestedHeader {
     /** Where the message starts after such a header; {@code from} if there is none. */
     static int end(String line, int from) {
         int end = Math.min(line.length(), from + CHARS_MAX);
-        if (line.indexOf(':', from, end) < 0) {
+        if (!canHaveHeader(line, from, end)) {
             return from;
         }
         int headerEnd = from;
@@ -76,6 +90,19 @@ final class NestedHeader {
             headerEnd = hasTime && (hasLevel || words == 0) && isDelimited ? next : headerEnd;
         }
         return headerEnd;
+    }
+
+    /** Most messages have neither a time of day nor a code. One that starts with a quoted request has only a client's text. */
+    private static boolean canHaveHeader(String line, int from, int end) {
+        int colon =
+                from == end || line.charAt(from) == '"' || line.charAt(from) == '%' ? -1 : line.indexOf(':', from, end);
+        if (colon < 0) {
+            return false;
+        }
+        while (colon >= 0 && !(colon + 3 < end && line.charAt(colon + 3) == ':')) {
+            colon = line.indexOf(':', colon + 1, end);
+        }
+        return colon >= 0 || line.indexOf('%', from, end) >= 0;
     }
 
     private static boolean followsDashes(String line, int from, int to) {

@@ -100,7 +100,8 @@ final class NumericValueHistogram {
             return PLAIN;
         }
         int start = value.charAt(from) == ' ' ? from + 1 : from;
-        return value.length() - start > UNIT_CHARS_MAX
+        // Addresses, versions and times are far more frequent than units.
+        return value.length() - start > UNIT_CHARS_MAX || Character.isDigit(value.charAt(value.length() - 1))
                 ? null
                 : UNITS.get(value.substring(start).toLowerCase(Locale.ROOT));
     }

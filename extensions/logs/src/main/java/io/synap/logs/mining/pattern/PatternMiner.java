@@ -1,5 +1,6 @@
 package io.synap.logs.mining.pattern;
 
+import io.synap.logs.parse.ParsedLogEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -59,11 +60,19 @@ public final class PatternMiner {
         return add(masker.mask(line, start));
     }
 
-    /** As {@link #add(String, int)}, for the message and the whole text of a parsed entry. */
-    public LogPattern add(String message, String body) {
-        LogMessageTokens tokens = masker.mask(NestedHeader.withCode(message, body), 0);
-        LogPattern stored =
-                version0.isEmpty() ? null : version0.find(message, body, byTokens.containsKey(tokens.hash()));
+    /** As {@link #add(String, int)}, for a parsed entry. */
+    public LogPattern add(ParsedLogEntry entry) {
+        return add(entry.message(), entry.body(), entry.fields());
+    }
+
+    LogPattern add(String message, String body, Map<String, String> fields) {
+        LogPattern stored = version0.findIfLikely(message);
+        if (stored != null) {
+            return stored;
+        }
+        String text = HttpRequestAttributes.withRequest(NestedHeader.withCode(message, body), fields);
+        LogMessageTokens tokens = masker.mask(text, 0);
+        stored = version0.isEmpty() ? null : version0.find(text, message, body, byTokens.containsKey(tokens.hash()));
         return stored != null ? stored : add(tokens);
     }
 

@@ -120,6 +120,12 @@ final class TemplateDiff {
 
     /** For each token, its index in the heaviest common subsequence of the constants of both; else -1. */
     private static int[] partners(int[] one, int end, int[] two, int otherEnd) {
+        if (end > 0 && otherEnd > 0 && LogMessageTokens.isMark(one[end - 1]) && one[end - 1] == two[otherEnd - 1]) {
+            // The last bracket must not pair with an inner one.
+            int[] partners = partners(one, end - 1, two, otherEnd - 1);
+            partners[end - 1] = otherEnd - 1;
+            return partners;
+        }
         int width = otherEnd + 1;
         short[] weights = new short[(end + 1) * width];
         for (int i = end - 1; i >= 0; i--) {
@@ -208,8 +214,19 @@ final class TemplateDiff {
     /** Whether they say that different things have happened, even in the place of a value. */
     private static boolean areOutcomes(Side one, Side two) {
         boolean areWords = one.length() == 1 && two.length() == 1 && one.variables() + two.variables() == 0;
-        return (areWords && one.startsWith(WordClass.FAILURE) != two.startsWith(WordClass.FAILURE))
+        return addsFailure(one, two)
+                || addsFailure(two, one)
+                || (areWords && one.startsWith(WordClass.FAILURE) != two.startsWith(WordClass.FAILURE))
                 || (one.startsWith(WordClass.OPPOSITE) && two.startsWith(WordClass.OPPOSITE) && !isFlagOfRecord(one));
+    }
+
+    /** Whether only this one of the messages reports a failure, as with a further "(failed)" or error=7. */
+    private static boolean addsFailure(Side side, Side opposite) {
+        if (opposite.wasSeenToVary()
+                || opposite.within(opposite.pattern().roles().words()) != 0) {
+            return false;
+        }
+        return Arrays.stream(side.pattern().tokens(), side.from(), side.to()).anyMatch(WordClass.FAILURE::has);
     }
 
     private static boolean isFlagOfRecord(Side side) {

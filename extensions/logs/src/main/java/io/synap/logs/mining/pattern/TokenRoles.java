@@ -37,6 +37,10 @@ record TokenRoles(
         private final String[] pieces;
         private int pairs;
         private int colons;
+        private int joinedColons;
+        /** The angle brackets that enclose something, as bits. */
+        private long angles;
+
         private int separators;
         private long words;
         private long values;
@@ -48,11 +52,22 @@ record TokenRoles(
             this.tokens = tokens;
             this.pieces = pieces;
             for (int i = 0; i < tokens.length; i++) {
+                joinedColons += followsJoinedKey(i) ? 1 : 0;
                 pairs += tokens[i] == '=' ? 1 : 0;
                 colons += tokens[i] == ':' && isWord(at(i - 1)) && !isJoined(i + 1) ? 1 : 0;
             }
+            long open = 0;
             for (int i = 0; i < tokens.length; i++) {
                 separators += isSeparator(i) ? 1 : 0;
+                if (tokens[i] == '<'
+                        && (at(i + 2) == '>' || (isJoined(i + 1) && !LogMessageTokens.isMark(at(i + 1))))) {
+                    open |= 1L << i;
+                } else if (tokens[i] == '>'
+                        && open != 0
+                        && (at(i - 2) == '<' || (isJoined(i) && at(i - 1) != '-' && at(i - 1) != '='))) {
+                    angles |= Long.highestOneBit(open) | 1L << i;
+                    open ^= Long.highestOneBit(open);
+                }
             }
         }
 
@@ -91,6 +106,9 @@ record TokenRoles(
                             || (isSeparator(index - 2) && isSeparator(index + 2)));
             words |= bit;
             if (isException(word)
+                    || (WordClass.TRANSFER.has(at(index - 1))
+                            && LogMessageTokens.isValue(tokens[index])
+                            && !isInBrackets)
                     || (at(index - 1) == '=' && WordClass.TYPE_KEY.has(at(index - 2)) && !isInBrackets)
                     || (isField && words == bit && Character.isUpperCase(word.charAt(0)))) {
                 fixed |= bit;
@@ -121,7 +139,18 @@ record TokenRoles(
                     && (at(index - 1) == '='
                             || (followsValue && pairs >= RECORD_PAIRS_MIN && (isKey(index + 1) || isKey(index + 2)))
                             || (at(index - 1) == ':' && colons > 1 && endsField(index + 1) && followsComma(index))
+                            || (joinedColons > 1 && followsJoinedKey(index))
                             || WordClass.LITERAL.has(tokens[index]));
+        }
+
+        /** As the value of state:idle does. */
+        private boolean followsJoinedKey(int index) {
+            return at(index - 1) == ':'
+                    && isJoined(index)
+                    && isWord(at(index - 2))
+                    && !(at(index - 3) == ':' && isJoined(index - 2))
+                    && at(index) != ':'
+                    && at(index + 1) != ':';
         }
 
         private boolean endsField(int index) {
@@ -158,8 +187,8 @@ record TokenRoles(
             return switch (tokens[index]) {
                 case '(', '[', '{' -> 1;
                 case ')', ']', '}' -> -1;
-                case '<' -> at(index + 2) == '>' ? 1 : 0;
-                case '>' -> at(index - 2) == '<' ? -1 : 0;
+                case '<' -> (int) (angles >>> index & 1);
+                case '>' -> -(int) (angles >>> index & 1);
                 default -> 0;
             };
         }

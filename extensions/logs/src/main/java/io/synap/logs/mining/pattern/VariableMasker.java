@@ -272,6 +272,14 @@ final class VariableMasker {
     }
 
     private int run(int from) {
+        int letters = from;
+        while (letters < end && (char) ((line.charAt(letters) | ' ') - 'a') <= 'z' - 'a') {
+            letters++;
+        }
+        if (at(letters) == ' ' && letters - from <= WORD_CHARS_MAX && !isSuffix(from, letters)) {
+            // Most runs are plain words, which need none of the other checks.
+            return word(from, letters);
+        }
         int whole = runEnd(from);
         if (isLocation(from, whole)) {
             return variable(from, locationEnd(from));
@@ -295,7 +303,7 @@ final class VariableMasker {
         if ((kinds & DIGIT) != 0) {
             return withDigit(from, to, kinds);
         }
-        if (tokens.last(1) == LogMessageTokens.VARIABLE && isSuffix(from, to)) {
+        if (isSuffix(from, to)) {
             tokens.extend(to);
             return to;
         }
@@ -357,6 +365,9 @@ final class VariableMasker {
 
     /** Whether this is the unit or the time zone of the number before it. */
     private boolean isSuffix(int from, int to) {
+        if (tokens.last(1) != LogMessageTokens.VARIABLE) {
+            return false;
+        }
         boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(at(from - 2)) == DIGIT;
         return followsValue
                 && at(from - 1) == ' '

@@ -18,6 +18,8 @@ final class Version0Patterns {
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
     /** The column from which the last line matched, which is tried first. */
     private int lastColumn;
+    /** Whether the last message had a pattern here. */
+    private boolean isLikely;
 
     Version0Patterns(VariableMasker masker) {
         this.masker = masker;
@@ -48,25 +50,33 @@ final class Version0Patterns {
         return (long) byTokens.size() * PatternMiner.ENTRY_BYTES + (long) byLayout.size() * PatternMiner.LAYOUT_BYTES;
     }
 
+    /** Saves masking each message by the rules of both versions. If it returns null, {@link #find} decides. */
+    @Nullable
+    LogPattern findIfLikely(String message) {
+        LogPattern found =
+                isLikely ? byTokens.get(masker.maskAsVersion0(message, 0).hash()) : null;
+        isLikely = found != null;
+        return found;
+    }
+
     /**
      * The pattern of the message that the masker has just read. Afterwards the masker has the tokens that matched, or else the same
      * as before.
      *
+     * @param text the message as the masker has read it, with its code or its request
      * @param isKnown whether an earlier message with these tokens had no pattern here
      */
     @Nullable
-    LogPattern find(String message, String body, boolean isKnown) {
-        boolean hasStructure = masker.hasStructure();
+    LogPattern find(String text, String message, String body, boolean isKnown) {
+        boolean hasStructure = masker.hasStructure() || text.length() != message.length();
         if (isKnown && !hasStructure) {
             return null;
         }
         LogPattern found = match(hasStructure ? masker.maskAsVersion0(message, 0) : masker.tokens());
+        isLikely = found != null;
         found = found != null || isKnown ? found : withHeader(message, body);
         // No second pattern may get the id of one of these.
-        return found != null
-                ? found
-                : byTokens.get(
-                        masker.mask(NestedHeader.withCode(message, body), 0).hash());
+        return found != null ? found : byTokens.get(masker.mask(text, 0).hash());
     }
 
     private @Nullable LogPattern withHeader(String message, String body) {

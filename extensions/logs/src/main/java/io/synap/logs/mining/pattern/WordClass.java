@@ -32,6 +32,8 @@ enum WordClass {
         """),
     /** The value of such a key names the event. */
     TYPE_KEY("event type subtype msg message"),
+    /** Capitals after such a verb are the type of a protocol message. */
+    TRANSFER("send sending sent receive receiving received"),
     /** Values wherever they stand, and their units. */
     LITERAL("true false null nil none unknown tcp udp ms bytes"),
     SQL("SELECT INSERT UPDATE DELETE CREATE ALTER DROP BEGIN COMMIT ROLLBACK SET WITH");

@@ -48,14 +48,6 @@ final class LineBatchMiner {
         this.counters = counters;
     }
 
-    /** Counts an entry with its pattern. The former id is that in its record, or empty. */
-    static LogPatternRegistry.Mined add(
-            LogPatternRegistry patterns, String formerId, ParsedLogEntry entry, long receivedMillis) {
-        long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
-        return patterns.addAgain(
-                formerId, entry.message(), millis, receivedMillis, entry.level().text(), entry.body());
-    }
-
     void mine() {
         List<RawLogLine> lines = batch.lines();
         batch.problems().forEach(tally::count);
@@ -97,7 +89,7 @@ final class LineBatchMiner {
 
     private void mine(ParsedLogEntry entry, LokiStreamLabels sent) {
         try {
-            LogPatternRegistry.Mined pattern = add(patterns, "", entry, receivedMillis);
+            LogPatternRegistry.Mined pattern = patterns.add("", entry, receivedMillis);
             if (patterns.wasFirst()) {
                 firstOfPatterns.add(Integer.toString(records.size()));
             }

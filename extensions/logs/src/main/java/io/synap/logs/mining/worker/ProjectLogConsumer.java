@@ -397,8 +397,7 @@ final class ProjectLogConsumer {
         try {
             for (LogRecord each : LogRecord.decode(event.value())) {
                 if (!each.patternId().isEmpty()) {
-                    var _ = LineBatchMiner.add(
-                            patterns, each.patternId(), each.entry(), LogProjectRooms.receivedMillis(event));
+                    var _ = patterns.add(each.patternId(), each.entry(), LogProjectRooms.receivedMillis(event));
                 }
             }
         } catch (RuntimeException unreadable) {

@@ -84,6 +84,6 @@ class MiningAccuracyTest {
                 .allSatisfy((set, accuracy) ->
                         assertThat(accuracy).as(set).isGreaterThan(set.startsWith("Linux") ? 0.65 : 0.9));
         assertThat(bySet.values().stream().mapToDouble(each -> each).average().orElseThrow())
-                .isGreaterThan(0.93);
+                .isGreaterThan(0.94);
     }
 }

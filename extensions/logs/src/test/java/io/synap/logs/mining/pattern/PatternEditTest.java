@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.parse.ParsedLogEntry;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -123,7 +124,7 @@ class PatternEditTest {
         String id = shelf.add("user zoe has left");
         NAMES.forEach(name -> shelf.add("user " + name + " has left"));
         shelf.registry.reset();
-        NAMES.forEach(name -> shelf.registry.addAgain(id, "user " + name + " has left", NOW, NOW, "info", ""));
+        NAMES.forEach(name -> shelf.registry.add(id, ParsedLogEntry.unparsed("user " + name + " has left"), NOW));
 
         assertThat(shelf.details(id).path("count").asInt()).isEqualTo(16);
         shelf.edit(PatternEdit.update(id, "logout", null));

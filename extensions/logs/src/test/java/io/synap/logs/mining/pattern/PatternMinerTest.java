@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,9 @@ class PatternMinerTest {
         src=1.1.1.1 zone=% port=7 | lan land=Peru ~ wan land=United States ~ dmz land= | src=<*> zone=<*> land=<*> port=<*>
         7,TRAFFIC,%,7,allow,7,x | lan,ssl ~ wan,dns | <*>,TRAFFIC,<*>,<*>,<*>,allow,<*>,x
         flushed, table: %, rows: 7 | users ~ orders | flushed, table: <*>, rows: <*>
+        calling handler % | <function f at 0x1> ~ <bound method g of <A object>> | calling handler <<*>>
+        worker % | state:idle queue:mail ~ state:busy queue:jobs | worker state:<*> queue:<*>
+        GET /orders/% 200 | 7 ~ 8.json | GET /orders/<*> 2xx
         [%] cache cleared | main ~ Timer worker 7 | [<*>] cache cleared
         lease for 7 % via eth0 | (laptop) ~ | lease for <*> via eth<*>
         running query: % | SELECT a FROM b ~ DELETE FROM c WHERE d ~ COMMIT ~ UPDATE e SET f | running query: <*>
@@ -95,7 +99,7 @@ class PatternMinerTest {
     @Test
     void aMessageCodeNamesTheStatementAlsoInTheHeader() {
         for (String line : List.of("1: Built inbound link", "1: Built outbound fast link", "2: Built inbound link")) {
-            miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line);
+            miner.add(line.substring(3), "Mar 1 10:00:00 fw %FW-6-" + line, Map.of());
         }
         assertThat(templates()).containsExactly("%FW-6-1: Built <*> link", "%FW-6-2: Built inbound link");
     }
@@ -113,6 +117,20 @@ class PatternMinerTest {
                         "\"GET /orders/<*>\" 5xx <*>",
                         "\"PUT /orders/<*>\" 2xx <*>",
                         "\"GET /orders/new\" 2xx <*>");
+    }
+
+    @Test
+    void requestsInAttributesCountIfTheMessageSaysNothingElse() {
+        for (String message : List.of("handled request", "request has no session")) {
+            for (String status : List.of("200", "204", "502")) {
+                miner.add(message, "", Map.of("req.method", "GET", "req.url", "/orders/" + status, "status", status));
+            }
+        }
+        assertThat(templates())
+                .containsExactly(
+                        "handled request GET /orders/<*> 2xx",
+                        "handled request GET /orders/<*> 5xx",
+                        "request has no session");
     }
 
     @Test
@@ -154,6 +172,8 @@ class PatternMinerTest {
         the request has failed: % | card 7 was declined | no answer from 7
         the long transfer of the file to the other server was % | resumed | cancelled
         % at 10:00:00 - done | backup | restore
+        Received % from 7 | SUBSCRIBE | DISCONNECT
+        the nightly backup took % | 7 s | 7 s (failed)
         THE DISK IS % | FULL | SLOW
         error: % | no such user | the disk is full
         pool(main): % | New peer found | No peer left

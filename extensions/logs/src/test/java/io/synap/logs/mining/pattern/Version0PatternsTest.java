@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +42,7 @@ class Version0PatternsTest {
         ParsedLogEntry entry = new LogStreamParser("")
                 .parse(List.of(RawLogLine.of(line)), ZoneOffset.UTC, now)
                 .getFirst();
-        return project.registry.add(entry.message(), now, now, "info", entry.body());
+        return project.registry.add("", entry, now);
     }
 
     @Test
@@ -59,12 +60,24 @@ class Version0PatternsTest {
     }
 
     @Test
+    void aStoredGenericMessageKeepsItsRequests() {
+        PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
+        LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0("handled request", 0), 0);
+        LogPattern stored = miner.restore(
+                first.hash(), first.pieces(), new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+        for (String path : List.of("/a", "/b")) {
+            assertThat(miner.add("handled request", "", Map.of("method", "GET", "path", path, "status", "200")))
+                    .isSameAs(stored);
+        }
+    }
+
+    @Test
     void reminingRegroupsAndRedirectsTheId() {
         String message = "\"GET /cart HTTP/1.1\" 502 7";
         String stored = project.add(message);
 
         project.registry.reset();
-        project.registry.addAgain(stored, message, 1, 1, "error", message);
+        project.registry.add(stored, ParsedLogEntry.unparsed(message), 1);
 
         assertThat(project.details(stored).path("template").asText()).isEqualTo("\"GET /cart\" 5xx <*>");
     }
