@@ -83,7 +83,8 @@ final class Version0Patterns {
         int lineEnd = body.indexOf('\n');
         String line = lineEnd < 0 ? body : body.substring(0, lineEnd);
         int messageStart = line.indexOf(message);
-        int last = messageStart < 0 ? line.length() - 1 : messageStart;
+        // The message of an auditd record started later.
+        int last = messageStart < 0 || line.contains(" msg=audit(") ? line.length() - 1 : messageStart;
         int[] starts = new int[COLUMNS_MAX];
         int count = 0;
         for (int i = 0; i <= last && i < line.length() && count < COLUMNS_MAX; i++) {

@@ -59,12 +59,24 @@ class Version0PatternsTest {
         assertThat(project.counts().keySet()).containsAll(templates).hasSize(templates.size() + 1);
     }
 
+    private static LogPattern store(PatternMiner miner, String message) {
+        LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0(message, 0), 0);
+        return miner.restore(
+                first.hash(), first.pieces(), new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+    }
+
+    @Test
+    void anAuditRecordFindsThePatternOfItsEnd() {
+        PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
+        LogPattern stored = store(miner, "avc: denied { search } for pid=1");
+        String line = "type=AVC msg=audit(1772360109.202:4): avc: denied { search } for pid=7";
+        assertThat(miner.add(ParsedLogEntry.unparsed(line))).isSameAs(stored);
+    }
+
     @Test
     void aStoredGenericMessageKeepsItsRequests() {
         PatternMiner miner = new PatternMiner(1 << 20, _ -> {});
-        LogPattern first = new LogPattern(new VariableMasker().maskAsVersion0("handled request", 0), 0);
-        LogPattern stored = miner.restore(
-                first.hash(), first.pieces(), new LogPattern.Stored(0, first.tokens(), new long[0], new long[0], 0));
+        LogPattern stored = store(miner, "handled request");
         for (String path : List.of("/a", "/b")) {
             assertThat(miner.add("handled request", "", Map.of("method", "GET", "path", path, "status", "200")))
                     .isSameAs(stored);
