@@ -28,7 +28,7 @@ from_debian() {
     # Debian may start these at once, but the tests start their own.
     for each in "${missing[@]}"; do
         case $each in
-            redis-server | prometheus | memcached | nats-server | nginx | postgresql | supervisor)
+            redis-server | prometheus | memcached | nats-server | nginx | haproxy | postgresql | supervisor)
                 as_root service "$each" stop >/dev/null 2>&1 || true
                 ;;
         esac

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from signal import SIGKILL, SIGSTOP
 
-from stack import Layout, Stack, run
+from stack import ROOT, Layout, Stack, run
 
 
 @dataclass(frozen=True)
@@ -43,6 +43,21 @@ def fill_redis_volume(stack: Stack) -> None:
     run("redis-cli", "bgsave")
 
 
+def fill_ledger_volume(stack: Stack) -> None:
+    # Without a rotation, the ledger could grow within its last block.
+    (ROOT / "ledger/charges.csv").rename(ROOT / "ledger/charges.1.csv")
+    stack.fill("ledger")
+
+
+def rotate_password(stack: Stack) -> None:
+    stack.sql("ALTER USER shop PASSWORD 'rotated'")
+    stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'shop'")
+
+
+SLOW_TRIGGER = """
+CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.4 + random()); RETURN NEW; END';
+CREATE TRIGGER audit BEFORE INSERT ON orders FOR EACH ROW EXECUTE FUNCTION audit()
+"""
 NO_SPACE = "No space left on device|ENOSPC"
 LOCK = "psql -h /srv -c 'BEGIN; LOCK TABLE products' -c '\\! sleep 3' -c COMMIT"
 
@@ -154,4 +169,75 @@ TUNING = {
         Layout("python", "json", omitted=("postgres", "redis", "supervisord")), ("orders", "mailer")
     ),
 }
-SETS = {"tuning": TUNING}
+# Only the first score of this set is independent of the detector.
+HELD_OUT = {
+    "canary-null": Scenario(
+        Layout("java", "jul", replicated=True),
+        ("payments", "mailer"),
+        Fault("orders2", lambda stack: stack.deploy("orders2", DEFECT="null"), "NullPointerException|Cannot invoke"),
+    ),
+    "replica-hangs": Scenario(
+        Layout("python", "json", replicated=True),
+        ("redis", "mailer"),
+        Fault("orders2", lambda stack: stack.send_signal("orders2", SIGSTOP), "orders2 is DOWN|" + silent("orders2")),
+    ),
+    "replica-crash-loop": Scenario(
+        Layout("java", "plain", replicated=True),
+        ("mailer", "payments"),
+        Fault(
+            "orders2",
+            lambda stack: stack.crash_loop("orders2", "orders2.sh", "exec ", "export CURRENCY=EURO; exec "),
+            "ExceptionInInitializerError|IllegalArgumentException",
+        ),
+    ),
+    "password-rotated": Scenario(
+        Layout("java", "json", "json", postgres_json=True),
+        ("orders", "nginx"),
+        Fault("postgres", rotate_password, "password authentication failed"),
+    ),
+    "ledger-disk-full": Scenario(
+        Layout("python", "logfmt", "json"),
+        ("orders", "mailer"),
+        Fault("payments", fill_ledger_volume, NO_SPACE, repair=lambda _: (ROOT / "ledger/archive").unlink()),
+    ),
+    "column-renamed": Scenario(
+        Layout("node", "winston-json", "json", omitted=("postgres",)),
+        ("payments", "redis"),
+        Fault(
+            "postgres",
+            lambda stack: stack.sql("ALTER TABLE products RENAME brand TO maker"),
+            r"column \S+ does not exist",
+        ),
+    ),
+    "redis-out-of-memory": Scenario(
+        Layout("node", "plain", replicated=True),
+        ("orders2", "mailer"),
+        Fault("redis", lambda _: run("redis-cli", "config", "set", "maxmemory", "100kb"), "OOM command|maxmemory"),
+    ),
+    "slow-trigger": Scenario(
+        Layout("java", "jul", postgres_json=True),
+        ("nginx", "mailer"),
+        Fault("postgres", lambda stack: stack.sql(SLOW_TRIGGER), both("duration", "INSERT INTO orders")),
+    ),
+    "replica-pool-leak": Scenario(
+        Layout("python", "logfmt", replicated=True),
+        ("postgres", "mailer"),
+        Fault("orders", lambda stack: stack.deploy("orders", DEFECT="leak"), "PoolError|pool exhausted"),
+    ),
+    "payments-hangs": Scenario(
+        Layout("node", "winston-json", "timed"),
+        ("redis", "nginx"),
+        Fault(
+            "payments",
+            lambda stack: stack.send_signal("payments", SIGSTOP),
+            silent("payments|charged customer"),
+            logged=False,
+        ),
+    ),
+    "healthy-rolling-restart": Scenario(Layout("java", "jul", replicated=True), ("orders", "orders2")),
+    "healthy-haproxy": Scenario(Layout("node", "json", replicated=True), ("payments", "haproxy")),
+    "healthy-logfmt": Scenario(Layout("python", "logfmt", "json"), ("redis", "orders")),
+    "healthy-winston-json": Scenario(Layout("node", "winston-json", "json", postgres_json=True), ("mailer", "redis")),
+    "healthy-postgres-json": Scenario(Layout("java", "plain", "timed", postgres_json=True), ("nginx", "postgres")),
+}
+SETS = {"tuning": TUNING, "held-out": HELD_OUT}

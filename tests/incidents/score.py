@@ -120,7 +120,7 @@ def evaluate(projects: str, recording: Path, replies: Path | None) -> tuple[Scor
     """Returns the scores of Synap and of the baseline."""
     truth = Truth.read(recording)
     project = f"{projects}/{post(projects, id=f'run-{time.time_ns():x}')['id']}"
-    for log in sorted(recording.glob("*.log")):
+    for log in sorted(log for log in recording.iterdir() if log.name != "truth.json"):
         completed(f"{project}/files", json.loads(fetch(f"{project}/files?wait=true&name={log.name}", log.read_bytes())))
     analysis = completed(f"{project}/analyses", post(f"{project}/analyses", wait=True))
     explanation = post(f"{project}/explain", analysis=analysis["id"], ai="off")["answer"]

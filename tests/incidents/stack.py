@@ -18,18 +18,22 @@ from typing import Literal
 HERE = Path(__file__).resolve().parent
 ROOT = Path("/srv")
 LOGS = ROOT / "logs"
-JARS = (
-    "HikariCP postgresql slf4j-api logback-core logback-classic logstash-logback-encoder"
-    " jackson-core jackson-databind jackson-annotations"
-)
-CLASS_PATH = ":".join(f"/usr/share/java/{jar}.jar" for jar in JARS.split())
+LOGBACK = "logback-core logback-classic logstash-logback-encoder jackson-core jackson-databind jackson-annotations"
 PROXY_PORT = 8080
-PORTS = {"postgres": 5432, "redis": 6379, "payments": 8100, "orders": 8000, "nginx": PROXY_PORT}
+PORTS = {
+    "postgres": 5432,
+    "redis": 6379,
+    "payments": 8100,
+    "orders": 8000,
+    "orders2": 8001,
+    "nginx": PROXY_PORT,
+    "haproxy": PROXY_PORT,
+}
 ORDERS = {
     "python": "gunicorn --bind 127.0.0.1:$PORT --threads 16 --pythonpath app --worker-tmp-dir . orders:app",
     "node": "node app/orders.js",
     "java": "java -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"
-    f" -Dlogback.configurationFile=conf/logback-$LOG_FORMAT.xml -cp classes:{CLASS_PATH} com.example.shop.Orders",
+    " -Dlogback.configurationFile=conf/logback-$LOG_FORMAT.xml com.example.shop.Orders",
 }
 WAIT_SECONDS_MAX = 90
 
@@ -39,8 +43,12 @@ class Layout:
     """The programs of a stack, and how they log."""
 
     language: Literal["python", "node", "java"]
-    log_format: Literal["plain", "json"]
-    access_log: Literal["combined", "timed"] = "combined"
+    # Only Python has logfmt, only Node.js winston-json, and only Java jul (java.util.logging).
+    log_format: Literal["plain", "json", "logfmt", "winston-json", "jul"]
+    access_log: Literal["combined", "timed", "json"] = "combined"
+    # HAProxy and two instances of the order service, instead of nginx and one.
+    replicated: bool = False
+    postgres_json: bool = False
     stored_orders: int = 2000
     # Services whose logs are not collected, as with a managed database.
     omitted: tuple[str, ...] = ()
@@ -56,11 +64,15 @@ def postgres_programs() -> Path:
     return max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
 
 
+def class_path(logger_jars: str) -> str:
+    return ":".join(f"/usr/share/java/{jar}.jar" for jar in f"HikariCP postgresql slf4j-api {logger_jars}".split())
+
+
 def prepare(template: Path) -> None:
     """Builds the files that all stacks start from."""
     shutil.chown(template, "nobody")
     shutil.copytree(HERE / "conf", template / "conf")
-    run("javac", "-proc:none", "-cp", CLASS_PATH, "-d", template / "classes", HERE / "apps/Orders.java")
+    run("javac", "-proc:none", "-cp", class_path(LOGBACK), "-d", template / "classes", HERE / "apps/Orders.java")
     options = ["--no-sync", "--no-locale", "--username=postgres", "--auth-local=trust", "--auth-host=md5"]
     run(postgres_programs() / "initdb", *options, template / "postgres", user="nobody")
 
@@ -70,13 +82,15 @@ class Stack:
         if os.getpid() != 1:
             raise RuntimeError("a stack needs its own namespaces: start it with record.py")
         self.layout = layout
+        nginx = {"nginx": "nginx -c /srv/conf/nginx.conf"}
+        haproxy = {"orders2": ORDERS[layout.language], "haproxy": "haproxy -f conf/haproxy.cfg"}
         # In the order of their start.
         self.commands = {
             "postgres": "postgres -D postgres --config-file=conf/postgresql.conf",
             "redis": "redis-server --bind 127.0.0.1 --dir redis --save '45 1'",
             "payments": "node app/payments.js",
             "orders": ORDERS[layout.language],
-            "nginx": "nginx -c /srv/conf/nginx.conf",
+            **(haproxy if layout.replicated else nginx),
             "mailer": "/usr/bin/python3 app/mailer.py",
             "report": f"sh app/report.sh {job_seconds}",
         }
@@ -85,9 +99,13 @@ class Stack:
         subprocess.Popen(["supervisord", "-c", "conf/supervisord.conf"])
         self._await_port("postgres")
         self._create_schema()
-        self._control("start", *list(self.commands)[1:])
-        for service in self.commands:
-            self._await_port(service)
+        # The proxy starts after its backends, so that they pass its first health check.
+        services = list(self.commands)
+        proxy = services.index("haproxy" if layout.replicated else "nginx")
+        for group in (services[1:proxy], services[proxy:]):
+            self._control("start", *group)
+            for service in group:
+                self._await_port(service)
 
     def _mount(self, template: Path) -> None:
         run("ip", "link", "set", "lo", "up")
@@ -103,6 +121,10 @@ class Stack:
     def _configure(self) -> None:
         os.environ.update(PATH=f"{postgres_programs()}:{os.environ['PATH']}", LOG_FORMAT=self.layout.log_format)
         os.environ.update(TZ="UTC", PGUSER="shop", PGPASSWORD="example", RELEASE="1.4.0", CURRENCY="EUR", DEFECT="")
+        os.environ["CLASSPATH"] = "classes:" + class_path("slf4j-jdk14" if self.layout.log_format == "jul" else LOGBACK)
+        if self.layout.postgres_json:
+            self.edit("postgresql.conf", "= stderr", "= jsonlog\nlogging_collector = on")
+            run("touch", LOGS / "postgres.log", user="nobody")
         self.edit("nginx.conf", "@access_log@", self.layout.access_log)
         with open("conf/supervisord.conf", "a") as programs:
             for service, command in self.commands.items():

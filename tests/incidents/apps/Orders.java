@@ -16,7 +16,7 @@ import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The order service in Java: HikariCP, JDBC and Logback. DEFECT selects the bug of a bad release. */
+/** The order service in Java: HikariCP, JDBC and SLF4J. DEFECT selects the bug of a bad release. */
 public final class Orders {
     private static final Logger LOG = LoggerFactory.getLogger(Orders.class);
     private static final String DEFECT = System.getenv("DEFECT");
@@ -68,7 +68,11 @@ public final class Orders {
         try (Connection connection = POOL.getConnection();
                 var select = connection.prepareStatement("SELECT name, brand FROM products WHERE id = ?")) {
             select.setInt(1, id);
-            return select.executeQuery().next() ? 200 : 404;
+            var product = select.executeQuery();
+            if (!product.next()) {
+                return 404;
+            }
+            return DEFECT.equals("null") && product.getString("brand").isEmpty() ? 404 : 200;
         }
     }
 

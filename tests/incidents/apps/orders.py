@@ -13,16 +13,22 @@ from typing import Any
 import flask
 import psycopg2.pool
 import redis
+import structlog
 from pythonjsonlogger.jsonlogger import JsonFormatter
 
 DEFECT = os.environ["DEFECT"]
 CURRENCY = os.environ["CURRENCY"]
-JSON = os.environ["LOG_FORMAT"] == "json"
+LOG_FORMAT = os.environ["LOG_FORMAT"]
 LAYOUT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 
 logging.basicConfig(level=logging.INFO, format=LAYOUT)
-if JSON:
+if LOG_FORMAT == "json":
     logging.root.handlers[0].setFormatter(JsonFormatter(LAYOUT))
+elif LOG_FORMAT == "logfmt":
+    steps = structlog.processors
+    chain = [steps.add_log_level, steps.TimeStamper("iso"), structlog.stdlib.ExtraAdder(), steps.format_exc_info]
+    renderer = steps.LogfmtRenderer(key_order=["timestamp", "level", "event"])
+    logging.root.handlers[0].setFormatter(structlog.stdlib.ProcessorFormatter(renderer, foreign_pre_chain=chain))
 app = flask.Flask("orders")
 log = app.logger
 pool = psycopg2.pool.ThreadedConnectionPool(2, 6, host="127.0.0.1")
@@ -54,7 +60,7 @@ def log_request(response: flask.Response) -> flask.Response:
         "status": response.status_code,
         "duration_ms": round((time.monotonic() - flask.g.start) * 1000, 1),
     }
-    if JSON:
+    if LOG_FORMAT != "plain":
         log.info("request", extra=fields)
     else:
         log.info("%(method)s %(path)s %(status)d %(duration_ms)sms", fields)
@@ -68,6 +74,8 @@ def health() -> str:
 
 @app.get("/products/<int:product>")
 def show_product(product: int) -> str:
+    if DEFECT == "leak":
+        pool.getconn()
     rows = query("SELECT name, brand FROM products WHERE id = %s", product) or flask.abort(404)
     name, brand = rows[0]
     cache.incr(f"views:{product}")

@@ -8,15 +8,16 @@ async function createLogger(name, format) {
     return (level, message, fields = {}) => logger[level](fields, message);
   }
   const { default: winston } = await import('winston');
-  const line = ({ timestamp, level, message, req, res, responseTime, err }) =>
+  const line = ({ timestamp, level, message, req, res, responseTime, stack }) =>
     `${timestamp} ${level}: ` +
     (res ? `${req.method} ${req.url} ${res.statusCode} ${responseTime} ms` : message) +
-    (err ? `: ${err.stack}` : '');
+    (stack ? `: ${stack}` : '');
+  const layout = format === 'winston-json' ? winston.format.json() : winston.format.printf(line);
   const logger = winston.createLogger({
-    format: winston.format.combine(winston.format.timestamp(), winston.format.printf(line)),
+    format: winston.format.combine(winston.format.timestamp(), layout),
     transports: [new winston.transports.Console()],
   });
-  return (level, message, fields = {}) => logger.log(level, message, fields);
+  return (level, message, { err, ...fields } = {}) => logger.log(level, message, { ...fields, stack: err?.stack });
 }
 
 export const log = await createLogger(process.env.SUPERVISOR_PROCESS_NAME, process.env.LOG_FORMAT);
