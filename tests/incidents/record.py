@@ -21,6 +21,8 @@ from truth import Incident, Truth
 SCENARIOS = {name: scenario for scenarios in SETS.values() for name, scenario in scenarios.items()}
 UNSHARE = ["unshare", "--mount", "--net", "--ipc", "--uts", "--pid", "--mount-proc", "--kill-child"]
 REQUESTS_PER_SECOND = 2
+# A longer restart is an outage that the ground truth lacks.
+RESTART_MS_MAX = 20_000
 AGENTS = ("Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0", "okhttp/4.12.0", "curl/8.5.0")
 
 
@@ -103,6 +105,8 @@ class Recorder:
             self.drained.set()
         self.stack.restart(service)
         self.drained.clear()
+        if (took_ms := now_ms() - self.restarts_ms[service]) > RESTART_MS_MAX:
+            raise RuntimeError(f"the restart of {service} took {took_ms} ms: record on an idle machine")
 
     def inject(self, fault: Fault) -> Incident:
         self.wait_until(0.55, 0.68)
