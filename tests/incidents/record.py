@@ -163,7 +163,7 @@ def main() -> None:
     os.environ["PATH"] += ":/usr/sbin"
     with tempfile.TemporaryDirectory() as template:
         prepare(Path(template))
-        command = [*UNSHARE, sys.executable, "-B", __file__, f"--template={template}"]
+        command = ["setpriv", "--pdeathsig=KILL", *UNSHARE, sys.executable, "-B", __file__, f"--template={template}"]
         command += [f"--seed={options.seed}", f"--seconds={options.seconds}", str(folder)]
         recorders = {}
         for name in names:
