@@ -23,16 +23,19 @@ final class ConsoleIT {
         }
     }
 
+    /** Only the preview of a file loads the log parser. */
     @Test
     void bundleIsSmall() throws IOException {
-        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        ByteArrayOutputStream pages = new ByteArrayOutputStream();
+        ByteArrayOutputStream parser = new ByteArrayOutputStream();
         for (String name : names(BUNDLE)) {
-            try (OutputStream out = new GZIPOutputStream(compressed)) {
+            try (OutputStream out = new GZIPOutputStream(name.startsWith("parser-") ? parser : pages)) {
                 Files.copy(BUNDLE.resolve(name), out);
             }
         }
 
-        assertThat(compressed.size()).isBetween(1, 250_000);
+        assertThat(pages.size()).isBetween(1, 200_000);
+        assertThat(parser.size()).isBetween(1, 130_000);
     }
 
     @Test
