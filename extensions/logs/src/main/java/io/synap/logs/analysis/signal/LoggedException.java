@@ -56,6 +56,10 @@ public record LoggedException(String type, String message, String origin, String
     /** Any class name, at a place where a trace has its exception. */
     private static final Pattern PLACED = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
 
+    /** The start of a stack from the PostgreSQL driver of Node.js. */
+    private static final String PLAIN_ERROR = "error: ";
+
+    private static final Pattern OPEN_VALUE = Pattern.compile("=\"[^\"]++$");
     private static final Pattern RUBY = Pattern.compile(":in [`'][^']++': (.*) \\(([A-Z][\\w:]++)\\)$");
     private static final Pattern FRAME =
             Pattern.compile("\\s++(?:at |from |File (?=\")|(?=/))(.+)|#\\d++ (.+)|(\\S+:\\d++:in [`'][^']++').*");
@@ -85,19 +89,31 @@ public record LoggedException(String type, String message, String origin, String
         LoggedException traced = NO_ERROR.contains(stack) ? null : inText(stack);
         if (traced == null && (!isRoutine || entry.lines() > 1)) {
             String body = entry.body().indexOf('\n') < 0 ? "" : LogStreamParser.unwrap(entry.body());
-            traced = inText(entry.message() + body.substring(Math.max(0, body.indexOf('\n'))));
+            traced = inText(entry.message() + furtherLines(body));
         }
         if (traced != null && !traced.type.isEmpty()) {
             return traced;
         }
         String type = LoggedRequest.first(entry, TYPES);
         String message = LoggedRequest.first(entry, MESSAGES);
+        if (traced != null && type.isEmpty() && stack.startsWith(PLAIN_ERROR)) {
+            return new LoggedException("error", firstLine(stack.substring(PLAIN_ERROR.length())), traced.origin);
+        }
         return NO_ERROR.contains(type) && NO_ERROR.contains(message)
                 ? null
                 : new LoggedException(
                         TextTruncation.cut(type, NAME_CHARS_MAX),
                         firstLine(message),
                         traced == null ? "" : traced.origin);
+    }
+
+    /** The lines after the first, unquoted if they continue a quoted logfmt value. */
+    private static String furtherLines(String body) {
+        int end = Math.max(0, body.indexOf('\n'));
+        String rest = body.substring(end);
+        return OPEN_VALUE.matcher(body).region(0, end).find()
+                ? rest.replaceFirst("(?<!\\\\)\"$", "").replace("\\\"", "\"")
+                : rest;
     }
 
     private static @Nullable LoggedException inText(String text) {

@@ -55,6 +55,20 @@ class LoggedExceptionTest {
     }
 
     @Test
+    void aStackAttributeCanHaveATypeInLowerCase() {
+        assertThat(read("failed", Map.of("stack", "error: no such column\n    at pay (/srv/cart.js:12:3)")))
+                .isEqualTo("error | no such column | pay (cart.js)");
+    }
+
+    @Test
+    void aTraceInAQuotedValueLosesItsQuoting() {
+        assertThat(read(
+                        "exception=\"Traceback:\n  File \\\"cart.py\\\", line 1, in pay\nPoolError: exhausted\"",
+                        Map.of()))
+                .isEqualTo("PoolError | exhausted | cart.py in pay");
+    }
+
+    @Test
     void rubyAndPhpHaveTheirTypeInTheFirstLine() {
         assertThat(read("/srv/cart.rb:12:in `save': no such key (KeyError)", Map.of()))
                 .isEqualTo("KeyError | no such key | cart.rb:in `save'");
