@@ -81,6 +81,7 @@ public final class AnomalyDetector {
     private static final long LEARNING_RECORDS = 50_000;
 
     private final Set<String> limits = new TreeSet<>();
+    private final RecordTimeResolver times = new RecordTimeResolver();
     private final PatternLookup known;
     private final Options options;
     private final TimeBucketCounts counts;
@@ -112,7 +113,8 @@ public final class AnomalyDetector {
         values = new ValueOutlierDetector(options, limits);
     }
 
-    public void add(Found record) {
+    public void add(Found read) {
+        Found record = times.resolve(read);
         if (record.entry().continuation()) {
             return;
         }
@@ -166,13 +168,14 @@ public final class AnomalyDetector {
                         .filter(each -> each.findings().stream().anyMatch(this::isWanted))
                         .toList();
         long width = windows.widthMillis();
+        RoutineFindingFilter routine = new RoutineFindingFilter(baseline);
         boolean isLearning = baseline.endMillis - baseline.startMillis < LEARNING_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;
         List<AnomalyFinding> others = ofPatterns(windows, progress).stream()
                 .filter(each -> !isLearning
                         || (records >= LEARNING_RECORDS && (each.kind() == Kind.VALUE || each.kind() == Kind.SESSION)))
-                .filter(each -> !baseline.isOfRestart(each, width)
+                .filter(each -> !routine.matches(each, width)
                         && incidents.stream().noneMatch(incident -> incident.explains(each, width)))
                 .toList();
         return Stream.of(

@@ -42,7 +42,7 @@ enum CausalRole {
 
     private static final Pattern STOPS = words(
             "shut(?:ting)? ?down|sig(?:term|int|quit)|signal:? (?:term|15)|stopping|stopped|exiting|exited|bye|draining"
-                    + "|terminating|restarting");
+                    + "|terminating|restarting|waiting for \\S+ to stop");
     private static final Pattern STARTS = words(
             "listening|ready to (?:accept|handle)|ready for connections|booting|spawned|serving (?:on|at|http)|running"
                     + " on|start(?:ing|ed)"
@@ -62,7 +62,7 @@ enum CausalRole {
             words("upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
                     + " (?:request|response)");
     private static final Pattern CALL = words("\\w*time(?:d ?)?out\\w*|fetch"
-            + " failed|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
+            + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
             + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
     private static final Pattern HARMLESS = words("deprecat\\w+");
     private static final Set<String> CALL_RULES = Set.of("unreachable", "connection", "gateway");

@@ -1,6 +1,5 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.RateRiseScan.Rise;
 import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
@@ -20,7 +19,7 @@ final class ChangeBaseline {
     /** A service that is back after this time had no outage. */
     static final long RESTART_MILLIS_MAX = 30_000;
 
-    private static final long SETTLING_MILLIS = 5000;
+    static final long SETTLING_MILLIS = 5000;
     /** More starts of a service within five minutes of one are a crash loop. */
     private static final int RESTARTS_MAX = 3;
 
@@ -121,12 +120,6 @@ final class ChangeBaseline {
     boolean isRestart(long fromMillis, long toMillis) {
         Map.Entry<Long, Long> restart = restarts.floorEntry(fromMillis);
         return restart != null && toMillis <= restart.getValue();
-    }
-
-    /** Whether a finding on pattern counts in windows of this width lies within a restart. */
-    boolean isOfRestart(AnomalyFinding finding, long windowMillis) {
-        long margin = finding.kind() == Kind.FREQUENCY || finding.kind() == Kind.MIX ? windowMillis : 0;
-        return isRestart(finding.fromMs() + margin, finding.toMs() - margin);
     }
 
     SignalTimeline withoutRestarts(SignalTimeline events) {

@@ -19,6 +19,8 @@ final class ErrorChangeDetector {
     private static final int BURST_RECORDS = 30;
     /** After so many routine records, a new error is hardly the last one by chance. */
     private static final int ROUTINE_RECORDS_MIN = 100;
+    /** A message that comes so often is near the start of an incident by chance. */
+    private static final double STEADY_PAUSE_MILLIS_MAX = 300_000;
 
     private final ChangeBaseline baseline;
     private final ServiceSignals.Service service;
@@ -141,7 +143,9 @@ final class ErrorChangeDetector {
                             role == CausalRole.STOP || role == CausalRole.RECONFIGURATION
                                     ? onsetMillis + LEAD_MILLIS / 6
                                     : endMillis);
-            if (near.count() > 0 && near.first() <= onsetMillis + 2 * LEAD_MILLIS) {
+            if (near.count() > 0
+                    && near.first() <= onsetMillis + 2 * LEAD_MILLIS
+                    && !isIncidental(series, near, endMillis)) {
                 double expected = events.between(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
                         * (double) Math.max(2 * LEAD_MILLIS, near.last() - from)
                         / (double) (from - baseline.startMillis);
@@ -153,6 +157,26 @@ final class ErrorChangeDetector {
             }
         }
         return found;
+    }
+
+    /** Whether single records are of a message that stays frequent after the incident, or that earlier starts had too. */
+    private boolean isIncidental(SignalSeries series, SignalTimeline near, long endMillis) {
+        CausalRole role = baseline.role(series);
+        if (near.count() > 2 || role.isCrash() || role == CausalRole.STOP || role == CausalRole.RECONFIGURATION) {
+            return false;
+        }
+        SignalTimeline events = series.timeline();
+        double later = events.between(endMillis + LEAD_MILLIS, Long.MAX_VALUE);
+        if (later >= 2 && (double) (baseline.endMillis - endMillis) / later <= STEADY_PAUSE_MILLIS_MAX) {
+            return true;
+        }
+        SignalTimeline starts = baseline.messages(service, CausalRole.START);
+        return events.first() < near.first()
+                && events.cells.stream()
+                        .allMatch(each -> starts.between(
+                                        each.first() - ChangeBaseline.SETTLING_MILLIS,
+                                        each.last() + ChangeBaseline.SETTLING_MILLIS)
+                                > 0);
     }
 
     /** A restart explains its own stop and the failed calls of clients. Any other failure can be why it has not succeeded. */

@@ -29,6 +29,9 @@ final class IncidentDetector {
     private static final long SPREAD_MILLIS = 900_000;
 
     private static final int CONTEXT_LINES_MAX = 3;
+    private static final int PAUSED_NAMES_MAX = 10;
+    private static final Pattern TIMEOUT = Pattern.compile("(?i)time(?:d ?)?out|aborterror|deadline exceeded");
+    private static final Pattern DATA_STORE = Pattern.compile("(?i)sql|query|database|jdbc|psycopg|redis|mongo");
     private static final Pattern PORT = Pattern.compile("(?i)(?:port\\W{1,3}|[\\w\\] ]:)(\\d{4,5})\\b");
 
     private final ChangeBaseline baseline;
@@ -145,6 +148,7 @@ final class IncidentDetector {
                         .limit(CHANGES_MAX)
                         .toList(),
                 onset);
+        mergePauses(ranked);
         long began = ranked.getFirst().startsIncident
                 ? first.fromMillis
                 : Math.min(first.fromMillis, ranked.getFirst().fromMillis);
@@ -155,6 +159,44 @@ final class IncidentDetector {
                     number, began, introduced.add(each.service) ? precedingLines(each) : List.of(), baseline.known));
         }
         return new LogIncident(began, end, findings);
+    }
+
+    /** While most routine records are missing, the first silence stands for those that begin and end with it. */
+    private void mergePauses(List<SignalChange> ranked) {
+        for (SignalChange pause : ranked.stream().filter(this::isPause).toList()) {
+            List<SignalChange> parts = ranked.stream()
+                    .filter(each -> each.kind == Kind.SILENCE
+                            && each.overlaps(pause)
+                            && each.isOngoing == pause.isOngoing
+                            && each.fromMillis >= pause.fromMillis - ErrorChangeDetector.LEAD_MILLIS
+                            && each.toMillis <= pause.toMillis + 2 * ErrorChangeDetector.LEAD_MILLIS)
+                    .toList();
+            if (parts.size() > 1 && parts.contains(pause)) {
+                List<SignalChange> others = parts.subList(1, parts.size());
+                others.forEach(each -> parts.getFirst().patternIds.addAll(each.patternIds));
+                List<String> names = others.stream()
+                        .map(each -> each.service.name)
+                        .distinct()
+                        .sorted()
+                        .toList();
+                parts.getFirst().explanation += names.stream()
+                        .limit(PAUSED_NAMES_MAX)
+                        .collect(Collectors.joining(
+                                ", ",
+                                " The pause also affected ",
+                                names.size() > PAUSED_NAMES_MAX ? " and others." : "."));
+                ranked.removeAll(others);
+            }
+        }
+    }
+
+    private boolean isPause(SignalChange change) {
+        return change.kind == Kind.SILENCE
+                && 3
+                                * baseline.routine.between(change.fromMillis, change.toMillis)
+                                / (double) (change.toMillis - change.fromMillis)
+                        < baseline.routine.before(change.fromMillis)
+                                / (double) (change.fromMillis - baseline.startMillis);
     }
 
     /** A further change of the same service or role adds less, so the first few show different explanations. */
@@ -206,8 +248,16 @@ final class IncidentDetector {
 
     private double weight(SignalChange change, long onset, List<SignalChange> all) {
         double weight = change.role.weight;
+        // A server often slows down its callers before it hangs.
+        long first = isSilentServer(change)
+                ? all.stream()
+                        .filter(each -> each.startsIncident && each.kind != Kind.LATENCY)
+                        .mapToLong(IncidentDetector::latestStart)
+                        .min()
+                        .orElse(onset)
+                : onset;
         // The order of two changes counts only as far as their timestamps and rates resolve it.
-        double late = (double) (change.fromMillis - onset - change.resolutionMillis()) - 2 * change.pauseMillis;
+        double late = (double) (change.fromMillis - first - change.resolutionMillis()) - 2 * change.pauseMillis;
         weight -= Math.clamp(late / ErrorChangeDetector.LEAD_MILLIS, 0, 1.5);
         weight += change.kind == Kind.LATENCY ? 0 : Math.min(0.3, Math.log(change.measure.score()) / 5);
         if (change.kind == Kind.FREQUENCY && change.measure.observed() < 10 * change.measure.expected()) {
@@ -236,15 +286,38 @@ final class IncidentDetector {
         return weight - (all.stream().anyMatch(other -> other.startsIncident && blames(change, other)) ? 0.6 : 0);
     }
 
-    /** Whether a failed call names the service of the other change, or a port that it listens on. */
+    private static boolean isSilentServer(SignalChange change) {
+        return change.role == CausalRole.SILENT_SERVICE
+                && change.service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, ""));
+    }
+
+    /** Whether a failed call names the service of the other change or its port, or times out since that server is silent. */
     private boolean blames(SignalChange call, SignalChange other) {
         return (call.role == CausalRole.FAILED_CALL || call.role == CausalRole.RELAYED_FAILURE)
                 && call.service != other.service
                 && other.role != CausalRole.MISSING_MESSAGE
-                && addresses
-                        .computeIfAbsent(other.service, this::address)
-                        .matcher(call.evidence())
-                        .find();
+                && (names(call, other.service)
+                        || (isSilentServer(other)
+                                && other.fromMillis <= call.fromMillis
+                                && other.overlaps(call)
+                                && isTimeoutWithoutPeer(call)));
+    }
+
+    private boolean isTimeoutWithoutPeer(SignalChange call) {
+        LoggedException thrown = call.series.exception;
+        String text = call.series.message + (thrown == null ? "" : " " + thrown.headline() + " " + thrown.chainStart());
+        return call.role == CausalRole.FAILED_CALL
+                && TIMEOUT.matcher(text).find()
+                && !PORT.matcher(text).find()
+                && !DATA_STORE.matcher(text).find()
+                && baseline.services.stream().noneMatch(each -> each != call.service && names(call, each));
+    }
+
+    private boolean names(SignalChange call, ServiceSignals.Service service) {
+        return addresses
+                .computeIfAbsent(service, this::address)
+                .matcher(call.evidence())
+                .find();
     }
 
     private Pattern address(ServiceSignals.Service service) {

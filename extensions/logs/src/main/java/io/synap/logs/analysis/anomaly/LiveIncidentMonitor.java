@@ -116,13 +116,14 @@ public final class LiveIncidentMonitor {
                     sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
             ChangeBaseline baseline =
                     new ChangeBaseline(signals, known, PatternClassifier.of(store, rooms.project()), options);
+            RoutineFindingFilter routine = new RoutineFindingFilter(baseline);
             Set<String> limits = new HashSet<>();
             List<LogIncident> incidents =
                     new IncidentDetector(baseline).incidents(Progress.within(STEP_TIME_MAX), limits);
             return new Result(
                     incidents,
                     others.stream()
-                            .filter(each -> !baseline.isOfRestart(each, MINUTE_MILLIS))
+                            .filter(each -> !routine.matches(each, MINUTE_MILLIS))
                             .toList(),
                     older < 0 && limits.isEmpty());
         }

@@ -17,6 +17,8 @@ final class PeriodicLogGapDetector {
     private static final double REGULAR = 0.75;
     /** A run is missing after so many intervals. */
     private static final double LATE = 1.25;
+    /** A restart or a busy machine can delay a timer by less than this. */
+    private static final double DELAY_MILLIS_MIN = 90_000;
 
     private PeriodicLogGapDetector() {}
 
@@ -51,7 +53,7 @@ final class PeriodicLogGapDetector {
         }
         // A pause that recurs, such as a weekend, belongs to the schedule.
         double longPause = Arrays.stream(pauses).sorted().toArray()[pauses.length - 2];
-        double threshold = LATE * Math.max(interval, longPause);
+        double threshold = Math.max(LATE * Math.max(interval, longPause), interval + DELAY_MILLIS_MIN);
         List<AnomalyFinding> found = new ArrayList<>();
         for (int i = 0; i < pauses.length; i++) {
             if (pauses[i] > threshold) {
@@ -65,7 +67,7 @@ final class PeriodicLogGapDetector {
                         "The pattern comes every " + AnomalyTextFormat.duration(interval) + ", and did not come for "
                                 + AnomalyTextFormat.duration(pauses[i]) + "; the threshold is "
                                 + AnomalyTextFormat.number(threshold / interval)
-                                + " intervals, a quarter more than its other pauses."));
+                                + " intervals, at least a quarter more than its other pauses."));
             }
         }
         return found;

@@ -88,14 +88,13 @@ final class ServiceSignals {
     final Map<String, Service> services = new TreeMap<>();
 
     private final DurationExtractor durations = new DurationExtractor();
+    private final RecordTimeResolver times = new RecordTimeResolver();
     private final Set<String> limits;
     private final int seriesMax;
     private long examinedMillis;
     private int cellsMax = CELLS_MAX;
     private int seriesCount;
     private long bytes;
-    private String timedSource = "";
-    private long timedMillis;
 
     /** @param seriesMax each takes about 4 KB on average */
     ServiceSignals(int seriesMax, long examinedMillis, Set<String> limits) {
@@ -106,14 +105,10 @@ final class ServiceSignals {
 
     /** Returns false for a line of a file without times. After a line with a time, it has that one. */
     boolean add(Found record, String serviceName) {
-        // The time of an upload says nothing about its lines.
-        if (record.entry().timeNanos() != 0 || !LogCountSeries.isFile(record.source())) {
-            timedSource = record.source();
-            timedMillis = record.timeMillis();
-        } else if (!timedSource.equals(record.source())) {
+        if (!times.canResolve(record)) {
             return false;
         }
-        add(record, serviceName, timedMillis);
+        add(record, serviceName, times.resolve(record).timeMillis());
         return true;
     }
 

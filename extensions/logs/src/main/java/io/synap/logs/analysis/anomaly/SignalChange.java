@@ -17,7 +17,8 @@ final class SignalChange {
     final ServiceSignals.Service service;
     final SignalSeries series;
     final Kind kind;
-    final CausalRole role;
+
+    CausalRole role;
 
     long fromMillis;
     long toMillis;

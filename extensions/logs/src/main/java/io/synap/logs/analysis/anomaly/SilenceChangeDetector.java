@@ -59,6 +59,9 @@ final class SilenceChangeDetector {
             first.patternIds.add(change.series.key.patternId());
             if (first == change) {
                 found.add(change);
+                if (change.series.key.signal() == Signal.REQUESTS && own.last() < change.fromMillis) {
+                    change.role = CausalRole.SILENT_SERVICE;
+                }
             }
         }
         return found;

@@ -3,6 +3,7 @@ package io.synap.logs.analysis.report;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.analysis.anomaly.AnomalyDetector;
 import io.synap.logs.analysis.anomaly.AnomalySensitivity;
+import io.synap.logs.analysis.anomaly.RecordTimeResolver;
 import io.synap.logs.analysis.classify.LogErrorSeverity;
 import io.synap.logs.analysis.classify.PatternClassification;
 import io.synap.logs.analysis.classify.PatternClassifier;
@@ -42,6 +43,7 @@ final class AnalysisReportBuilder {
     private final List<String> warnings = new ArrayList<>();
     private final Map<LogRecordCounter.Variant, PatternClassification> classified = new HashMap<>();
     private final LogRecordCounter tally = new LogRecordCounter();
+    private final RecordTimeResolver times = new RecordTimeResolver();
     private final BottleneckDetector bottlenecks;
     private final AnomalyDetector anomalies;
     private final CorrelationDetector correlations;
@@ -60,7 +62,8 @@ final class AnalysisReportBuilder {
                 new LogSourceNameLookup(store.metadata(), project)::of);
     }
 
-    void add(Found record) {
+    void add(Found read) {
+        Found record = times.resolve(read);
         tally.add(record);
         bottlenecks.add(record);
         // The heap has no capacity for the series of further patterns.

@@ -204,6 +204,123 @@ class IncidentDetectorTest {
     }
 
     @Test
+    void restartsInALongLogAreNoNewPatterns() {
+        logs.stream("web.log", 0, 1200, 2, _ -> logs.request("/items", 200, 10));
+        logs.add("init.log", 0, "INFO spawned the app");
+        logs.add("init.log", 700, "INFO waiting for app to stop");
+        logs.add("init.log", 715, "INFO spawned the app");
+        assertFindings();
+    }
+
+    @Test
+    void theLinesOfAStartAreNoBurst() {
+        logs.stream("web.log", 0, 1200, 2, _ -> logs.request("/items", 200, 10));
+        logs.every("init.log", 0, 1200, 100, "INFO a unit was loaded");
+        logs.add("init.log", 27, "INFO shutting down");
+        logs.every("init.log", 27, 45, 1, "INFO a unit was loaded");
+        logs.add("init.log", 45, "INFO startup complete");
+        assertFindings();
+    }
+
+    @Test
+    void theFirstRequestForAnUnknownPageIsNoFindingButAFirstErrorIs() {
+        logs.stream("web.log", 0, 1200, 2, _ -> "INFO an order was paid");
+        logs.add("web.log", 600, "WARN GET /robots.txt 404 1 ms");
+        logs.add("web.log", 700, "ERROR open() \"/srv/a.png\" failed (2: No such file or directory), client: 10.0.0.1");
+        logs.add("web.log", 900, "ERROR the ledger is locked");
+        assertThat(logs.findings()).extracting(AnomalyFinding::template).containsExactly("the ledger is locked");
+    }
+
+    @Test
+    void aTimerThatIsHalfAMinuteLateIsNotSilent() {
+        logs.stream("db.log", 0, 1200, 2, _ -> "INFO a key was read");
+        logs.every("db.log", 0, 601, 60, "INFO checkpoint complete");
+        logs.every("db.log", 690, 1200, 60, "INFO checkpoint complete");
+        assertFindings();
+    }
+
+    @Test
+    void linesWithoutATimeAreNoBurstAtTheUpload() {
+        logs.every(
+                "app.log",
+                0,
+                1200,
+                1,
+                "INFO a task began\nException in thread \"task\" java.lang.IllegalStateException");
+        assertFindings();
+    }
+
+    @Test
+    void theFailedRequestsOfARestartAreNoBurst() {
+        assertThat(healthy(5, 1200))
+                .as("seed 5")
+                .noneMatch(each -> String.valueOf(each.template()).contains("/items"));
+    }
+
+    private void pause(String file, int until) {
+        logs.stream(file, 0, END, 2, at -> at > 120 && at < until ? "" : "INFO a task was done");
+    }
+
+    @Test
+    void aPauseOfAllServicesIsOneFinding() {
+        List.of("app.log", "mailer.log", "web.log").forEach(each -> pause(each, 180));
+        assertThat(logs.findings())
+                .singleElement()
+                .extracting(AnomalyFinding::explanation)
+                .asString()
+                .contains("app", "mailer", "web");
+    }
+
+    @Test
+    void aServiceThatStaysSilentAfterAPauseHasItsOwnFinding() {
+        pause("app.log", 180);
+        pause("web.log", 180);
+        pause("mailer.log", END);
+        assertThat(logs.findings())
+                .hasSize(2)
+                .filteredOn(each -> change(each).ongoing())
+                .extracting(each -> change(each).service())
+                .containsExactly("mailer");
+    }
+
+    @Test
+    void anErrorThatGoesOnAfterAnIncidentIsNoPartOfIt() {
+        pause("web.log", 180);
+        List.of(105, 230, 260, 340).forEach(at -> logs.add("app.log", at, "ERROR the coupon is unknown"));
+        assertFindings("silence web");
+    }
+
+    @Test
+    void aWarningOfEveryStartIsNoCause() {
+        traffic(240);
+        for (int at : List.of(0, 225)) {
+            logs.add("cache.log", at, "WARN cannot raise the limit: Permission denied");
+            logs.add("cache.log", at + 0.1, "INFO Ready to accept connections");
+        }
+        assertFindings("status web");
+    }
+
+    @Test
+    void aSilentServerComesBeforeTimeoutsThatNameNoPeer() {
+        traffic(242);
+        logs.stream("payments.log", 0, 240, 1, _ -> logs.request("/charges", 200, 10));
+        logs.stream(
+                "app.log",
+                242,
+                END,
+                1,
+                _ -> "ERROR failed\nAbortError: The operation was aborted\n    at pay (/srv/cart.js:12:3)");
+        assertFindings("silence payments", "new_pattern app", "status web");
+    }
+
+    @Test
+    void aServiceThatHangsComesBeforeTheLatencyThatPrecededIt() {
+        logs.stream("web.log", 0, END, 2, at -> logs.request("/items", 200, at > 180 ? 900 : 50));
+        logs.stream("app.log", 0, 260, 1, _ -> logs.request("/items", 200, 10));
+        assertFindings("silence app", "latency web");
+    }
+
+    @Test
     void aRepairIsNoIncident() {
         logs.stream("web.log", 0, END, 2, at -> logs.request("/items", at < 200 ? 502 : 200, at < 200 ? 900 : 10));
         logs.stream("app.log", 0, 200, 2, _ -> REFUSED);

@@ -1,0 +1,83 @@
+package io.synap.logs.analysis.anomaly;
+
+import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
+import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Recognizes the findings on pattern counts that restarts or a few client errors explain. Confined to one thread. */
+final class RoutineFindingFilter {
+    private static final int CLIENT_ERRORS_MAX = 30;
+
+    private final ChangeBaseline baseline;
+    private final Map<String, List<SignalSeries>> byPattern = new HashMap<>();
+    private final Set<String> notFoundPatterns = new HashSet<>();
+
+    RoutineFindingFilter(ChangeBaseline baseline) {
+        this.baseline = baseline;
+        for (ServiceSignals.Service service : baseline.services) {
+            for (SignalSeries each : service.all(Signal.MESSAGE)) {
+                index(each.patternId, each);
+            }
+            for (SignalSeries each : service.all(Signal.STATUS)) {
+                if (each.key.code() == 404) {
+                    each.patternIds.forEach(id -> notFoundPatterns.add(baseline.known.idOf(id)));
+                } else if (each.key.code() >= 500 && each.key.route().isEmpty()) {
+                    each.patternIds.forEach(id -> index(id, each));
+                }
+            }
+        }
+    }
+
+    private void index(String patternId, SignalSeries series) {
+        byPattern
+                .computeIfAbsent(baseline.known.idOf(patternId), _ -> new ArrayList<>())
+                .add(series);
+    }
+
+    boolean matches(AnomalyFinding finding, long windowMillis) {
+        long margin = finding.kind() == Kind.FREQUENCY || finding.kind() == Kind.MIX ? windowMillis : 0;
+        if (baseline.isRestart(finding.fromMs() + margin, finding.toMs() - margin)) {
+            return true;
+        }
+        if (finding.kind() == Kind.NEW_PATTERN) {
+            return isRareClientError(finding) || isOfRestarts(finding, 1);
+        }
+        return finding.kind() == Kind.FREQUENCY
+                && finding.observed() > finding.expected()
+                && isOfRestarts(finding, finding.threshold());
+    }
+
+    private boolean isRareClientError(AnomalyFinding finding) {
+        if (baseline.options.sensitivity() == AnomalySensitivity.HIGH || finding.observed() > CLIENT_ERRORS_MAX) {
+            return false;
+        }
+        List<SignalSeries> messages = series(finding);
+        return (!finding.isOfError() && notFoundPatterns.contains(finding.patternId()))
+                || (!messages.isEmpty()
+                        && messages.stream()
+                                .allMatch(each -> each.key.signal() == Signal.MESSAGE
+                                        && baseline.role(each) == CausalRole.CLIENT_ERROR));
+    }
+
+    /** Whether most of its records lie within restarts, and the others stay below the threshold. */
+    private boolean isOfRestarts(AnomalyFinding finding, double threshold) {
+        SignalTimeline events = SignalSeries.union(series(finding)).slice(finding.fromMs(), finding.toMs());
+        double others = (double) baseline.withoutRestarts(events).count();
+        return others < threshold && (double) events.count() - others > finding.observed() / 2;
+    }
+
+    private List<SignalSeries> series(AnomalyFinding finding) {
+        return finding.patternId() != null
+                ? byPattern.getOrDefault(finding.patternId(), List.of())
+                : baseline.services.stream()
+                        .filter(each -> Objects.equals(each.source, finding.source()))
+                        .flatMap(each -> each.all(Signal.ALL).stream())
+                        .toList();
+    }
+}
