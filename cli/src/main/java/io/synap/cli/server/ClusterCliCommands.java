@@ -17,7 +17,7 @@ public final class ClusterCliCommands {
     private static final CliParameter<String> NODE =
             CliParameter.text("NODE", "node", "The member's name, such as n1.");
     private static final CliParameter<String> TO =
-            CliParameter.text("--to NAME", "to", "The voter that becomes leader. Default: the most up-to-date one.");
+            CliParameter.text("--to NAME", "to", "The voter that becomes leader. Default: an up-to-date one.");
 
     private ClusterCliCommands() {}
 
