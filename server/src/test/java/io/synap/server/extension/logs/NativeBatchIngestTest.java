@@ -57,6 +57,16 @@ class NativeBatchIngestTest {
     }
 
     @Test
+    void lineOfNdjsonIsNoEnvelope() {
+        String line = "{\"user\":\"ann\",\"events\":[{\"id\":1}]}";
+
+        server.post(logs, line + "\n" + line, "Content-Type", "application/x-ndjson")
+                .ok();
+
+        assertThat(bodies(project, 2)).containsExactly(line, line);
+    }
+
+    @Test
     void answerCountsWhatIsRejectedAndCut() {
         String tooLong = "x".repeat(1 << 20);
 

@@ -45,8 +45,21 @@ final class SynapLogBatchDecoder {
             }
         }
         try (InputStream in = payload.open()) {
-            readFile(in, ingestBatch);
+            if (saysLines) {
+                readLines(in, ingestBatch);
+            } else {
+                readFile(in, ingestBatch);
+            }
         }
+    }
+
+    /** A line of NDJSON is one entry, also if it looks like the envelope of an export. */
+    private static void readLines(InputStream in, LogIngestBatch ingestBatch) throws IOException {
+        LogLineReader lines = new LogLineReader(in);
+        for (String line = lines.next(); line != null; line = lines.next()) {
+            ingestBatch.add(RawLogLine.of(line));
+        }
+        ingestBatch.cut(lines.cutLines());
     }
 
     private static void readFile(InputStream in, LogIngestBatch ingestBatch) throws IOException {

@@ -5,6 +5,7 @@ import io.synap.logs.parse.ExportSplitter;
 import io.synap.logs.parse.LogLineReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
@@ -71,11 +72,12 @@ record LogFileCursor(
         byte[] bytes = part.array();
         Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, part.limit()) : Charset.forName(encoding);
         EncodedText text = new EncodedText(bytes, part.limit(), charset, ends);
-        ExportSplitter splitter =
-                export != null ? ExportSplitter.restore(export) : offset == 0 ? ExportSplitter.detect(text) : null;
+        ExportSplitter splitter = export != null
+                ? ExportSplitter.restore(export)
+                : isUndetected(bytes, base) ? ExportSplitter.detect(text) : null;
         if (splitter != null) {
             splitter.open(text, (int) (offset - base));
-            return readExport(splitter, part, base, charset, ends, receiver);
+            return readExport(splitter, part, base, charset, receiver);
         }
         byte[] feed = "\n".getBytes(charset);
         int limit = part.limit() - (int) ((base + part.limit()) % feed.length);
@@ -109,14 +111,20 @@ record LogFileCursor(
         return movedTo(at, part, base, skips, charset, null);
     }
 
-    /** It stays before the closing brackets of a file that can grow, because a writer replaces them to add an entry. */
+    /** Whether at most one line is read. A header row is recognized only with a row below it. */
+    private boolean isUndetected(byte[] bytes, long base) {
+        // A line feed has two bytes in UTF-16.
+        return base == 0 && !skipping && IntStream.range(0, (int) offset - 2).noneMatch(at -> bytes[at] == '\n');
+    }
+
+    /** It stays before the closing brackets, because a writer replaces them to add an entry. */
     private LogFileCursor readExport(
-            ExportSplitter splitter, ByteBuffer part, long base, Charset charset, boolean ends, Receiver receiver) {
+            ExportSplitter splitter, ByteBuffer part, long base, Charset charset, Receiver receiver) {
         int at = splitter.offset();
         String saved = export;
         for (int entries = 0, chars = 0; entries < LINES_MAX && chars < EXPORT_CHARS_MAX; entries++) {
             String entry = splitter.next();
-            if (entry != null || ends || splitter.offset() - at > LogLineReader.LINE_BYTES_MAX) {
+            if (entry != null || splitter.offset() - at > LogLineReader.LINE_BYTES_MAX) {
                 at = splitter.offset();
                 saved = splitter.save();
             }

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -38,8 +39,13 @@ final class LogUrlPoller implements LogSourceReader {
     /**
      * @param recent the hashes of the last lines
      * @param conditions headers that ask for an answer only if it has changed
+     * @param first the hashes of the first entries of an export; empty or null for a log of lines
      */
-    record Position(LogFileCursor cursor, List<Integer> recent, Map<String, String> conditions) {}
+    record Position(
+            LogFileCursor cursor,
+            List<Integer> recent,
+            Map<String, String> conditions,
+            @Nullable List<Integer> first) {}
 
     private final LogSourceDefinition source;
     private final URI url;
@@ -109,10 +115,9 @@ final class LogUrlPoller implements LogSourceReader {
         ByteBuffer part = response.body();
         boolean continues = before.cursor().hasTail(part, base)
                 && (base > 0 || before.cursor().hasHead(part));
-        continues = continues
-                && (isFile(response) || isBetweenLines(part, before.cursor().offset() - base));
+        continues = continues && (isFile(response) || isBetweenEntries(part, base, before.cursor()));
         if (!continues && base > 0) {
-            position = new Position(LogFileCursor.START, before.recent(), Map.of());
+            position = new Position(LogFileCursor.START, before.recent(), Map.of(), before.first());
             return true;
         }
         commit(response, base, continues ? before.cursor() : LogFileCursor.START, before);
@@ -124,8 +129,10 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** "count 12" does not continue "count 1". */
-    private static boolean isBetweenLines(ByteBuffer part, long at) {
+    private static boolean isBetweenEntries(ByteBuffer part, long base, LogFileCursor cursor) {
+        long at = cursor.offset() - base;
         return at == 0
+                || (cursor.export() != null && "}\"".indexOf(part.get((int) at - 1)) >= 0)
                 || at == part.limit()
                 || Character.isISOControl(part.get((int) at - 1))
                 || Character.isISOControl(part.get((int) at));
@@ -137,7 +144,13 @@ final class LogUrlPoller implements LogSourceReader {
         // The last line of a file can be half written, so it waits for one more answer.
         boolean ends = !response.more() && (!isFile(response) || length == lengthBefore);
         lengthBefore = length;
-        long[] repeated = {start.offset() == 0 ? repeatedLines(part, ends, before.recent()) : 0};
+        List<Integer> entries = start.offset() == 0 ? exportHashes(part, ends) : List.of();
+        List<Integer> first = start.offset() > 0
+                ? before.first()
+                : entries.stream().limit(RECENT_LINES).toList();
+        int prepended = prependedEntries(entries, Objects.requireNonNullElse(before.first(), List.of()));
+        long[] wanted = {prepended > 0 ? prepended : Long.MAX_VALUE};
+        long[] repeated = {start.offset() == 0 && prepended == 0 ? repeatedLines(part, ends, before.recent()) : 0};
         Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : before.recent());
         Position stored = before;
         for (LogFileCursor at = start; ; ) {
@@ -145,15 +158,16 @@ final class LogUrlPoller implements LogSourceReader {
             LogFileCursor next = at.read(part, base, ends, (text, cut) -> {
                 if (!text.isEmpty() && repeated[0]-- <= 0) {
                     remember(recent, text);
-                    lines.add(RawLogLine.of(text));
-                    lines.count(IngestProblem.CUT, cut ? 1 : 0);
+                    if (wanted[0]-- > 0) {
+                        lines.add(RawLogLine.of(text));
+                        lines.count(IngestProblem.CUT, cut ? 1 : 0);
+                    }
                 }
             });
             boolean isLast = next.equals(at) || next.offset() == length;
-            Position after = new Position(
-                    next,
-                    List.copyOf(recent),
-                    next.offset() == length && !response.more() ? conditions(response) : Map.of());
+            boolean isComplete = ends ? isLast : next.offset() == length && !response.more();
+            Position after =
+                    new Position(next, List.copyOf(recent), isComplete ? conditions(response) : Map.of(), first);
             if (repeated[0] <= 0 && !after.equals(stored)) {
                 position = null;
                 lines.commit(new String(SnakeCaseJson.write(after), UTF_8));
@@ -165,6 +179,29 @@ final class LogUrlPoller implements LogSourceReader {
             }
             at = next;
         }
+    }
+
+    /** Of the first {@link LogFileCursor#LINES_MAX} entries; none for a log of lines. */
+    private static List<Integer> exportHashes(ByteBuffer part, boolean ends) {
+        List<Integer> hashes = new ArrayList<>();
+        LogFileCursor end = LogFileCursor.START.read(part, 0, ends, (text, _) -> {
+            if (!text.isEmpty()) {
+                hashes.add(text.hashCode());
+            }
+        });
+        return end.export() == null ? List.of() : hashes;
+    }
+
+    /** The number of entries before the start of the previous response, if the newest come first; otherwise 0. */
+    private static int prependedEntries(List<Integer> entries, List<Integer> first) {
+        // A single equal entry at the end can be a repeated message.
+        for (int at = 0; at <= entries.size() - Math.min(2, first.size()); at++) {
+            int length = Math.min(first.size(), entries.size() - at);
+            if (entries.subList(at, at + length).equals(first.subList(0, length))) {
+                return at;
+            }
+        }
+        return 0;
     }
 
     /** The number of lines at the start of a response that overlap the previous response, as in a sliding window. */
@@ -211,7 +248,7 @@ final class LogUrlPoller implements LogSourceReader {
     private Position stored() {
         String text = to.position();
         return text.isEmpty()
-                ? new Position(LogFileCursor.START, List.of(), Map.of())
+                ? new Position(LogFileCursor.START, List.of(), Map.of(), null)
                 : SnakeCaseJson.read(text.getBytes(UTF_8), Position.class);
     }
 

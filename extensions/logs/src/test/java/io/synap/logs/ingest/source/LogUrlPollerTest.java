@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -107,6 +108,50 @@ class LogUrlPollerTest {
         poll("a\nb\n", "a\nb\n", "a\nb\nb\nc\n", "b\nc\nd\n", "count 1", "count 12", "", "count 12");
 
         assertThat(project.texts).containsExactly("a", "b", "b", "c", "d", "count 1", "count 12", "count 12");
+    }
+
+    private static List<String> entries(String letters) {
+        return letters.chars()
+                .mapToObj(each -> "{\"msg\":\"" + (char) each + "\"}")
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ab ab abc bcd de, abcde",
+        "ba ba cba edcb edcb fedc, bacedf",
+        "jihgfedcba kjihgfedcba mlkjihgfedc, jihgfedcbakml"
+    })
+    void exportGivesEachEntryOnceInEitherOrder(String responses, String expected) throws IOException {
+        for (String each : responses.split(" ", -1)) {
+            poller = poller("logs.example");
+            poll("{\"took\":" + network.requests.size() + ",\"events\":" + entries(each) + "}");
+        }
+
+        assertThat(project.texts).isEqualTo(entries(expected));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void largeArrayThatGrowsIsNotReadAgain(boolean isFile) throws IOException {
+        network.answerHeaders = isFile ? FILE : Map.of();
+        List<String> all = IntStream.rangeClosed(0, 3000)
+                .mapToObj(i -> "{\"msg\":\"" + i + "x".repeat(999) + "\"}")
+                .toList();
+        String before = all.subList(0, 3000).toString();
+
+        poll(before, before, all.toString());
+
+        assertThat(project.texts.size()).isEqualTo(all.size());
+        assertThat(network.requests.getLast().headers().containsKey("if-none-match"))
+                .isEqualTo(isFile);
+    }
+
+    @Test
+    void csvIsDetectedAfterAResponseWithoutRows() throws IOException {
+        poll("level,msg\n", "level,msg\nwarn,a\n");
+
+        assertThat(project.texts).endsWith("{\"level\":\"warn\",\"msg\":\"a\"}");
     }
 
     @Test
