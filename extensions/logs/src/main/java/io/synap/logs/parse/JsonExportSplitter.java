@@ -56,7 +56,17 @@ final class JsonExportSplitter extends ExportSplitter {
         }
         int lineEnd = start.lineEnd(from);
         boolean isIndented = lineEnd < value.end && start.isLineEnd(lineEnd) && value.ending != Ending.MALFORMED;
-        return isIndented || (after != EncodedText.END && next < lineEnd) || isEnvelope(start, from, value.end);
+        if (isIndented || (after != EncodedText.END && next < lineEnd)) {
+            return true;
+        }
+        // JSON lines would lose the fields beside their array.
+        return isEnvelope(start, from, value.end) && (after != '{' || wrapsArray(start.decode(from, value.end)));
+    }
+
+    /** Whether an object starts and ends with an array. */
+    private static boolean wrapsArray(String object) {
+        String json = compact(object, Integer.MAX_VALUE);
+        return json.indexOf(':') + 1 == json.indexOf('[') && json.endsWith("]}");
     }
 
     static JsonExportSplitter ofSaved(String saved) {

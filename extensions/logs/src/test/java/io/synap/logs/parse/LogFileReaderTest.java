@@ -80,6 +80,7 @@ class LogFileReaderTest {
                 json("{'msg':'sent','events':[") + A + "]}",
                 json("{'events':[{'a':1}],'level':'info'}"),
                 json("{'user':'ann','items':[{'sku':1}]}"),
+                json("{'user':'ann','events':[{'id':1}]}\n{'user':'bob','events':[{'id':2}]}"),
                 "Starting, please wait\n2026-03-01 10:00:00,123 INFO a",
                 "INFO|main|message\nWARN|main|b",
                 "2026-03-01 10:00:00,INFO,a\n2026-03-01 10:00:01,INFO,b",
