@@ -97,7 +97,9 @@ final class LogIngestCliCommands {
                         stored,
                         stored.get("status").text() + ", " + stored.get("lines").integer() + " lines, id "
                                 + stored.get("id").text());
-        stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));
+        if (!stored.get("warnings").isNull()) {
+            stored.get("warnings").elements().forEach(each -> run.output().note(each.text()));
+        }
         return ExitCodes.OK;
     }
 
