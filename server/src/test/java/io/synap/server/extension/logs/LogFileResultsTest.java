@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the server makes of exports, and what it says about a file that it has not understood or kept. */
+/** The ingest of exports, and the warnings about unparsed or truncated files. */
 class LogFileResultsTest {
     private final LogServerFixture server = LogServerFixture.shared();
     private final String project = server.newProject();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** What a change says about the cause of an incident. A failure that names its reason outranks one that only reports another's. */
+/** The role of a change in root cause ranking. A failure that names its reason outranks one that only reports another's. */
 enum CausalRole {
     /** A full disk, no memory, a crash. */
     FATAL_FAULT(6),
@@ -33,7 +33,7 @@ enum CausalRole {
     FAILED_CALL(3),
     SILENT_SERVICE(2.6),
     LATENCY(2.2),
-    /** A proxy or a request log passes on a failure. */
+    /** A proxy or a request log reports an upstream failure. */
     RELAYED_FAILURE(2),
     MISSING_MESSAGE(1.6),
     FAILED_REQUESTS(1.5),

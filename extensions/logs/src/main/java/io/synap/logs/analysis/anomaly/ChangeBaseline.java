@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** What all change detectors of one evaluation share: the observed time, the traffic, and the restarts. Confined to one thread. */
+/** The baseline of all change detectors in one evaluation: the observed time, the traffic, and the restarts. Confined to one thread. */
 final class ChangeBaseline {
     /** A service that is back after this time had no outage. */
     static final long RESTART_MILLIS_MAX = 30_000;

@@ -64,7 +64,7 @@ final class SignalChange {
         return fromMillis < other.toMillis && other.fromMillis < toMillis;
     }
 
-    /** How exactly its start is known. The first record of a cell can be one of the usual ones. */
+    /** The time resolution of its start. The first record of a cell can be one of the usual ones. */
     long resolutionMillis() {
         return Math.max(
                 service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.stepMillis());

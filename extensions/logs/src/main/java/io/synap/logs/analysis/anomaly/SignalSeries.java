@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * rare error keeps its seconds in a log of a week. Confined to one thread.
  */
 final class SignalSeries {
-    /** What a series counts. */
+    /** The signal type of a series. */
     enum Signal {
         ALL,
         /** Records below the level warn, without failed requests. */

@@ -37,7 +37,7 @@ final class SignalTimeline {
         return cells.getLast().last();
     }
 
-    /** How many cells start before this time. */
+    /** The number of cells that start before this time. */
     private int index(long millis) {
         int found = Arrays.binarySearch(firsts, millis);
         return found < 0 ? -found - 1 : found;

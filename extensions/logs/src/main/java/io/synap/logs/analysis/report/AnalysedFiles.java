@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What an analysis must say about the uploaded files in its scope. Confined to one thread. */
+/** The warnings about the uploaded files in the scope of an analysis. Confined to one thread. */
 final class AnalysedFiles {
     private static final int NAMED_FILES_MAX = 5;
 
