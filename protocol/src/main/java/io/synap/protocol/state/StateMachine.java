@@ -1,5 +1,7 @@
 package io.synap.protocol.state;
 
+import io.synap.protocol.tiering.RunStore;
+
 /**
  * A deterministic state, split into {@link io.synap.protocol.HashSlots#SHARDS} shards. Each shard counts the operations
  * applied to it as its <em>sequence</em>. Thread-safe: it takes each shard's lock itself. While a shard is restored or
@@ -24,6 +26,9 @@ public interface StateMachine {
      * @throws IllegalStateException if the sequence does not follow, or the operation is rejected
      */
     void replay(int shard, long sequence, long time, long operation);
+
+    /** Sets where the fields of sealed events are stored, before anything is restored or replayed. A state without rooms ignores it. */
+    default void useRunStore(RunStore store) {}
 
     /** Opens an image of the shard at its current sequence, to be read while the shard serves requests. */
     ShardImage openImage(int shard);

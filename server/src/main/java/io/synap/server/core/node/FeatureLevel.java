@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FeatureLevel {
     /** The highest level that this version understands. Tests set the property, to have several versions. */
-    public static final int MAX = Integer.getInteger("synap.feature_level", 6);
+    public static final int MAX = Integer.getInteger("synap.feature_level", 7);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
     public static final int SHARED_STATE = 4;
@@ -34,6 +34,9 @@ public final class FeatureLevel {
 
     /** The level from which a shard group answers the RPCs for rebalancing. */
     public static final int REBALANCE = 6;
+
+    /** The level from which rooms can keep their history on disk. */
+    public static final int HISTORY = 7;
 
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
