@@ -87,11 +87,10 @@ public final class ShardDatabases {
 
     /** The logical bytes of the keys that the policy may evict. From any thread. */
     public long evictableBytes(EvictionPolicy policy) {
-        return switch (policy) {
-            case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> sum(each -> each.usedBytes.get());
-            case VOLATILE_TTL -> sum(each -> each.expiringBytes.get());
-        };
+        if (policy == EvictionPolicy.NOEVICTION) {
+            return 0;
+        }
+        return policy.isVolatile() ? sum(each -> each.expiringBytes.get()) : sum(each -> each.usedBytes.get());
     }
 
     long sum(ToLongFunction<KeySpace> count) {

@@ -19,7 +19,9 @@ import io.synap.protocol.operation.Operation;
 import java.lang.foreign.Arena;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -243,6 +245,48 @@ final class ShardTest {
         assertThat(shard.evictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
                 .isZero();
         assertThat(EvictionPolicy.parse("allkeys-lru")).isEqualTo(EvictionPolicy.ALLKEYS_LRU);
+    }
+
+    @Test
+    void volatilePoliciesFindTheFewKeysWithADeadlineAndSpareOne() {
+        Shard shard = store.shardOf("{k}");
+        for (int i = 0; i < 5000; i++) {
+            store.set("{k}" + i, "v");
+        }
+        assertThat(shard.evictionCandidate(EvictionPolicy.VOLATILE_LRU, 1, 0, store.now))
+                .isZero();
+        store.setExpiring("{k}a", "v", 100);
+        store.setExpiring("{k}b", "v", 200);
+        long spared = shard.evictionCandidate(EvictionPolicy.VOLATILE_TTL, 1, 0, store.now);
+        for (EvictionPolicy policy :
+                List.of(EvictionPolicy.VOLATILE_LRU, EvictionPolicy.VOLATILE_LFU, EvictionPolicy.VOLATILE_RANDOM)) {
+            for (int random = 0; random < 100; random++) {
+                assertThat(EngineFixture.keyOf(shard.evictionCandidate(policy, random, spared, store.now)))
+                        .asString()
+                        .isEqualTo("{k}b");
+            }
+        }
+    }
+
+    @Test
+    void volatileLruPrefersIdleKeysWhateverTheirDeadlines() {
+        try (EngineFixture lru = new EngineFixture(new EngineOptions(7, LruLfuMode.LRU, 1000))) {
+            for (int i = 0; i < 1000; i++) {
+                lru.setExpiring("{k}idle" + i, "v", 2_000_000);
+            }
+            lru.now += 60_000;
+            for (int i = 0; i < 1000; i++) {
+                lru.setExpiring("{k}used" + i, "v", 1_000_000);
+            }
+            Shard shard = lru.shardOf("{k}");
+            List<String> chosen = new ArrayList<>();
+            for (int random = 0; random < 200; random++) {
+                long entry = shard.evictionCandidate(EvictionPolicy.VOLATILE_LRU, random, 0, lru.now);
+                chosen.add(new String(EngineFixture.keyOf(entry), StandardCharsets.UTF_8));
+            }
+            assertThat(chosen).filteredOn(key -> key.contains("idle")).hasSizeGreaterThan(190);
+            assertThat(new HashSet<>(chosen)).hasSizeGreaterThan(150);
+        }
     }
 
     @Test

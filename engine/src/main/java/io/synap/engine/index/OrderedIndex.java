@@ -136,6 +136,25 @@ public final class OrderedIndex {
         return false;
     }
 
+    /** Finds an item by random bits; false if there is none. Items in nodes with fewer siblings are somewhat more likely. */
+    public boolean sample(long random, Item found) {
+        long node = root;
+        long bits = random;
+        for (int level = height; node != 0; level--) {
+            int count = OrderedIndexNode.count(node);
+            int at = (int) Long.remainderUnsigned(bits, count);
+            bits = Long.divideUnsigned(bits, count);
+            if (level == 0) {
+                found.major = OrderedIndexNode.major(node, at);
+                found.minor = OrderedIndexNode.minor(node, at);
+                found.payload = OrderedIndexNode.payload(node, at);
+                return true;
+            }
+            node = OrderedIndexNode.payload(node, at);
+        }
+        return false;
+    }
+
     /** The number of items with a lower major. It visits their leaves, not each item. */
     public long countBelow(long major) {
         return root == 0 ? 0 : countBelow(root, height, major);

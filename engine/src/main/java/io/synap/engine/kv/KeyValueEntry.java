@@ -141,6 +141,23 @@ public final class KeyValueEntry {
         }
     }
 
+    /** Whether its value has exactly these bytes. */
+    public static boolean hasValue(long entry, long bytes, int length) {
+        if (valueLength(entry) != length) {
+            return false;
+        }
+        if (!isLarge(entry)) {
+            return RawMemory.same(value(entry), bytes, length);
+        }
+        for (int at = 0; at < length; at += LargeValueAllocator.PIECE_BYTES) {
+            int part = Math.min(length - at, LargeValueAllocator.PIECE_BYTES);
+            if (!RawMemory.same(LargeValueAllocator.address(pieces(entry), at), bytes + at, part)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** The logical size: its blocks and a part of the indexes. */
     public static long bytes(long entry) {
         long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));

@@ -130,8 +130,26 @@ public final class ShardKeyScanner {
         return switch (policy) {
             case NOEVICTION -> 0;
             case ALLKEYS_LRU, ALLKEYS_LFU -> coldest(random, spared, time);
+            case ALLKEYS_RANDOM -> random(random, spared, time);
             case VOLATILE_TTL -> soonest(spared);
+            case VOLATILE_LRU, VOLATILE_LFU -> coldestExpiring(SAMPLES, random, spared, time);
+            case VOLATILE_RANDOM -> coldestExpiring(1, random, spared, time);
         };
+    }
+
+    /** Samples the index of deadlines, because the table may have very few keys with one. */
+    private long coldestExpiring(int samples, long random, long spared, long time) {
+        long coldest = 0;
+        long coldness = -1;
+        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(random, i), next); i++) {
+            long entry = entryOf(next);
+            long that = keys.accessClock.coldness(entry, time);
+            if (entry != spared && that > coldness) {
+                coldness = that;
+                coldest = entry;
+            }
+        }
+        return coldest != 0 ? coldest : soonest(spared);
     }
 
     private long coldest(long random, long spared, long time) {
@@ -168,7 +186,11 @@ public final class ShardKeyScanner {
         if (found && spared != 0 && next.minor == KeyValueEntry.version(spared)) {
             found = keys.deadlines.seek(next.major, next.minor + 1, next);
         }
-        return found ? KeySpace.entryAt(keys.table.slotOfVersion(next.payload, next.minor)) : 0;
+        return found ? entryOf(next) : 0;
+    }
+
+    private long entryOf(OrderedIndex.Item deadline) {
+        return KeySpace.entryAt(keys.table.slotOfVersion(deadline.payload, deadline.minor));
     }
 
     private static int firstSlot(long random) {

@@ -21,6 +21,9 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
 
     public static final KeySpec AFTER_STREAMS = new KeySpec(0, 0, 0, "STREAMS", 0, 0);
 
+    /** As many pairs of a key and a value as the first argument says. */
+    public static final KeySpec COUNTED_PAIRS = range(0, 0, 2).counted(1);
+
     public static KeySpec range(int first, int last, int step) {
         return new KeySpec(first, last, step, "", 0, 0);
     }
@@ -33,6 +36,11 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
     /** These keys, and a destination among the options from an argument on: {@code ONE.storing(2)} for SORT. */
     public KeySpec storing(int argument) {
         return new KeySpec(first, last, step, keyword, countAt, argument);
+    }
+
+    /** The distance between the keys that {@link #countAt} counts. */
+    public int countedStep() {
+        return first == 0 ? Math.max(1, step) : 1;
     }
 
     public boolean any() {

@@ -80,4 +80,7 @@ public record RespConfig(
                 range = "0..4096",
                 live = true,
                 about = "Maximum number of entries in the slow log; the oldest are removed.")
-        int slowlogEntriesMax) {}
+        int slowlogEntriesMax,
+
+        @Setting(value = "mymaster", about = "Master name under which Sentinel clients find the leader of a cluster.")
+        String sentinelName) {}

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -242,6 +243,8 @@ final class AdminOperations {
         }
         facts.put("rdb_bgsave_in_progress", persistence.snapshots().isRunning() ? 1 : 0);
         facts.put("rdb_saves", persistence.snapshots().taken());
+        long lastNanos = persistence.snapshots().lastDurationNanos();
+        facts.put("rdb_last_bgsave_time_sec", lastNanos == 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(lastNanos));
         facts.put("rdb_last_bgsave_status", persistence.snapshots().lastFailure() == null ? "ok" : "err");
         facts.put(
                 "aof_last_write_status",

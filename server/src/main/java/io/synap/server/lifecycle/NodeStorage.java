@@ -301,7 +301,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
 
     /** LRU unless the policy needs LFU, because OBJECT IDLETIME needs it too and it costs very little. */
     static LruLfuMode tracking(EvictionPolicy policy) {
-        return policy == EvictionPolicy.ALLKEYS_LFU ? LruLfuMode.LFU : LruLfuMode.LRU;
+        return policy.countsFrequency() ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
     private static PersistenceOptions options(SynapConfig config, ReplicaOfState following) {

@@ -12,10 +12,11 @@ import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.KvOperationLabel;
 import io.synap.server.core.commandstats.KvStatusLabel;
-import io.synap.server.core.metrics.ProcessMetrics;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.pubsub.PubSubService;
+import io.synap.server.data.pubsub.SwitchMasterPublisher;
 import io.synap.server.data.queue.QueueLimits;
 import io.synap.server.data.script.ScriptLimits;
 import io.synap.server.data.script.SharedScriptState;
@@ -26,10 +27,12 @@ import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -37,8 +40,11 @@ import java.util.function.BiConsumer;
 final class RespWiring implements RespAdminOperations {
     private static final int HELD_BYTES_MAX = 1 << 20;
     private static final int HELD_BATCHES_MAX = 64;
+    private static final int RUN_ID_BYTES = 20;
 
     private final RedisConfig names;
+    private final String sentinelName;
+    private final String runId = drawRunId();
     private final AdminOperations operations;
     private final CommandMetrics commandMetrics;
     private final AccountAuthenticator accounts;
@@ -54,7 +60,15 @@ final class RespWiring implements RespAdminOperations {
         this.accounts = accounts;
         this.commandMetrics = commandMetrics;
         this.names = new RedisConfig(live);
+        this.sentinelName = live.config().resp().sentinelName();
         this.operations = operations;
+    }
+
+    /** Differs after each start. */
+    private static String drawRunId() {
+        byte[] bytes = new byte[RUN_ID_BYTES];
+        ThreadLocalRandom.current().nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
     }
 
     static RespSettings settings(SynapConfig config) throws IOException {
@@ -87,6 +101,10 @@ final class RespWiring implements RespAdminOperations {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
         scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        LeaderTracker leadership = node.leadership();
+        if (leadership != null) {
+            SwitchMasterPublisher.start(leadership, pubSub, sentinelName);
+        }
         return new RespCommandServices(streams(config), queues(config), pubSub, scripts, this);
     }
 
@@ -120,13 +138,18 @@ final class RespWiring implements RespAdminOperations {
     @Override
     public void info(String section, BiConsumer<String, Object> line) {
         operations.info(section).forEach(line);
-        if (section.equals("memory")) {
-            line.accept("used_memory_rss", ProcessMetrics.residentBytes());
+        if (section.equals("server")) {
+            line.accept("run_id", runId);
         }
         if (section.equals("stats")) {
             line.accept("keyspace_hits", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS));
             line.accept("keyspace_misses", commandMetrics.kvOperations(KvOperationLabel.GET, KvStatusLabel.MISS));
         }
+    }
+
+    @Override
+    public String sentinelName() {
+        return sentinelName;
     }
 
     @Override

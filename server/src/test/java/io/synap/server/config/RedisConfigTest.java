@@ -94,8 +94,8 @@ class RedisConfigTest {
             value = {
                 "maxmemory | 1mb | argument must be 0, or a memory value of at least 16mb",
                 "maxmemory | auto | argument must be 0, or a memory value of at least 16mb",
-                "maxmemory-policy | x | argument(s) must be one of the following:"
-                        + " noeviction, allkeys-lru, allkeys-lfu, volatile-ttl",
+                "maxmemory-policy | x | argument(s) must be one of the following: noeviction, allkeys-lru,"
+                        + " allkeys-lfu, volatile-ttl, volatile-lru, volatile-lfu, volatile-random, allkeys-random",
                 "appendfsync | always | can't set immutable config",
                 "save | 900 | Invalid save parameters",
                 "save | a 1 | Invalid save parameters",

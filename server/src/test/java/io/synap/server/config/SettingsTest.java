@@ -89,7 +89,20 @@ class SettingsTest {
 
     private static RespConfig defaultResp() {
         return new RespConfig(
-                true, "127.0.0.1", 6380, 10_000, 64 << 20, 16 << 20, 60, 32 << 20, 0, 64 << 20, 0, 10_000, 128);
+                true,
+                "127.0.0.1",
+                6380,
+                10_000,
+                64 << 20,
+                16 << 20,
+                60,
+                32 << 20,
+                0,
+                64 << 20,
+                0,
+                10_000,
+                128,
+                "mymaster");
     }
 
     private static HttpConfig defaultHttp() {

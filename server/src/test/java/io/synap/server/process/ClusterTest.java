@@ -2,6 +2,9 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.sync.RedisCommands;
 import io.synap.client.SynapClient;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
@@ -33,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.JedisSentinelPool;
 import redis.clients.jedis.exceptions.JedisException;
 
 /** Three servers that replicate every write, while processes are killed and paused, and a disk is lost. */
@@ -369,6 +374,37 @@ class ClusterTest {
         }
         Eventually.untilAskingRarely(() -> members.call(other, "CLUSTER", "NODES") instanceof String);
         assertThat((String) members.call(other, "CLUSTER", "NODES")).doesNotContain(address);
+    }
+
+    @Test
+    @Tag("nightly")
+    void sentinelClientsFollowTheLeader() throws Exception {
+        int leader = members.write("a", "1");
+        int other = (leader + 1) % ClusterProcesses.COUNT;
+        Eventually.untilAskingRarely(() ->
+                members.call(other, "SENTINEL", "REPLICAS", "mymaster") instanceof List<?> all && all.size() == 2);
+        assertThat(members.call(other, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "another"))
+                .isNull();
+        int port = members.get(other).respPort();
+        RedisClient lettuce = RedisClient.create(
+                RedisURI.Builder.sentinel("127.0.0.1", port, "mymaster").build());
+        try (JedisSentinelPool pool = new JedisSentinelPool("mymaster", Set.of("127.0.0.1:" + port))) {
+            int before = members.get(leader).respPort();
+            assertThat(pool.getCurrentHostMaster().getPort()).isEqualTo(before);
+            RedisCommands<String, String> commands = lettuce.connect().sync();
+            assertThat(commands.get("a")).isEqualTo("1");
+            Eventually.untilAskingRarely(() ->
+                    List.of("+switch-master", 1L).equals(members.call(other, "PUBSUB", "NUMSUB", "+switch-master")));
+            members.get(leader).kill();
+            Eventually.untilAskingRarely(() -> pool.getCurrentHostMaster().getPort() != before);
+            try (Jedis jedis = pool.getResource()) {
+                assertThat(jedis.incr("a")).isEqualTo(2);
+                assertThat(jedis.role()).first().isEqualTo("master");
+            }
+            assertThat(commands.get("a")).isEqualTo("2");
+        } finally {
+            lettuce.shutdown();
+        }
     }
 
     /** The answer; none if the connection was closed, because the outcome is not known. */

@@ -262,6 +262,8 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec FAILOVER =
             admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
     public static final CommandSpec CLUSTER = server(Permission.READ, "CLUSTER", -2, "Reports on the cluster.");
+    public static final CommandSpec SENTINEL = server(
+            Permission.READ, "SENTINEL", -2, "Names the cluster's leader to clients that are configured for Sentinel.");
     public static final CommandSpec DEBUG =
             admin("DEBUG", -2, "Refused, except for harmless subcommands.", NOSCRIPT, LOADING, STALE);
     public static final CommandSpec WAIT = server(

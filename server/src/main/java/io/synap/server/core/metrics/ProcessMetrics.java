@@ -7,6 +7,7 @@ import io.synap.server.core.limit.RequestHeapBudget;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +15,12 @@ import java.util.concurrent.TimeUnit;
 /** The memory and processor time of the process. Confined to the scraping thread. */
 public final class ProcessMetrics implements MetricSource {
     private static final Path STATUS = Path.of("/proc/self/status");
+    private static final Path STAT = Path.of("/proc/self/stat");
+    /** The index of stime in that file, after the program's name. */
+    private static final int SYSTEM_TIME_FIELD = 12;
+    /** USER_HZ, which is the same on all supported architectures. */
+    private static final double TICKS_PER_SECOND = 100;
+
     private static final String RESIDENT = "VmRSS:";
 
     private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
@@ -74,6 +81,17 @@ public final class ProcessMetrics implements MetricSource {
             return end < 0
                     ? 0
                     : 1024 * Long.parseLong(status.substring(start, end).strip());
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
+    /** The CPU time in the kernel according to the operating system; 0 if unknown. */
+    public static double systemCpuSeconds() {
+        try {
+            String stat = Files.readString(STAT, StandardCharsets.ISO_8859_1);
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            return Long.parseLong(fields[SYSTEM_TIME_FIELD]) / TICKS_PER_SECOND;
         } catch (IOException e) {
             return 0;
         }

@@ -90,8 +90,7 @@ final class KeyEvictor {
         access.acquire(shard);
         try {
             long entry = shard.peek(spared, sparedLength, access.now());
-            boolean counts =
-                    entry != 0 && (policy != EvictionPolicy.VOLATILE_TTL || KeyValueEntry.deadline(entry) != 0);
+            boolean counts = entry != 0 && (!policy.isVolatile() || KeyValueEntry.deadline(entry) != 0);
             return counts ? bytes - KeyValueEntry.bytes(entry) : bytes;
         } finally {
             shard.unlock();
@@ -133,10 +132,7 @@ final class KeyEvictor {
             Shard shard = node.shard(index);
             if (shard.isServed()
                     && !shard.locking().isHeldLong()
-                    && (policy == EvictionPolicy.VOLATILE_TTL
-                                    ? shard.databases().expiringKeyCount()
-                                    : shard.keyCount())
-                            > 0) {
+                    && (policy.isVolatile() ? shard.databases().expiringKeyCount() : shard.keyCount()) > 0) {
                 return index;
             }
         }

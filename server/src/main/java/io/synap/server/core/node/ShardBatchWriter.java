@@ -4,6 +4,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
 
 /** Writes several operations, or one to many shards, as one log record. Confined to the thread of its accessor. */
 public final class ShardBatchWriter {
@@ -23,10 +24,11 @@ public final class ShardBatchWriter {
     /**
      * Executes several operations as one: all shards are locked in order, and the log has one record.
      *
-     * @param onlyIfAllAbsent whether to do nothing if one of the keys exists
+     * @param condition IF_ABSENT or IF_PRESENT of {@link OperationFlags} if that must hold for all keys; else 0
      * @return whether the operations were executed
      */
-    public boolean writeAll(OperationBatch operations, boolean onlyIfAllAbsent) {
+    public boolean writeAll(OperationBatch operations, int condition) {
+        boolean onlyIfAllAbsent = condition == OperationFlags.IF_ABSENT;
         node.ensureServing();
         access.ensureLogSpace();
         access.ensureServed(operations.shards());
@@ -40,7 +42,7 @@ public final class ShardBatchWriter {
                 access.progress.wroteBefore(Long.numberOfTrailingZeros(shards));
                 return true;
             }
-            if (onlyIfAllAbsent && batch.anyKey(access::existsLocked)) {
+            if (condition != 0 && batch.anyKey((key, length) -> access.existsLocked(key, length) == onlyIfAllAbsent)) {
                 return false;
             }
             access.rooms().removeConflictingRooms(batch);

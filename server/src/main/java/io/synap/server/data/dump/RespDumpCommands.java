@@ -1,6 +1,5 @@
 package io.synap.server.data.dump;
 
-import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
 import io.synap.protocol.error.ErrorCode;
@@ -121,7 +120,7 @@ public final class RespDumpCommands {
 
     /** Like all statistics of use, they are not in the log. */
     private void setStatistics(RespCommandContext call) {
-        boolean countsFrequency = call.loop().node().budget().policy() == EvictionPolicy.ALLKEYS_LFU;
+        boolean countsFrequency = call.loop().node().budget().policy().countsFrequency();
         long entry = (countsFrequency ? frequency : idleSeconds) < 0
                 ? 0
                 : call.access().findLocked(call.key(1), call.length(1));

@@ -163,10 +163,11 @@ public final class KvService {
         batch.clear();
     }
 
-    public void addToSetAll(NativeRange key, NativeRange value, long deadline) {
+    /** @param flags KEEP_DEADLINE, or 0 */
+    public void addToSetAll(NativeRange key, NativeRange value, int flags, long deadline) {
         batch.add(
                 OperationType.SET,
-                withDeadline(deadline),
+                flags | withDeadline(deadline),
                 key.address(),
                 key.length(),
                 value.address(),
@@ -175,10 +176,14 @@ public final class KvService {
                 0);
     }
 
-    /** Sets all keys of the batch in one step. Returns false, and sets none, if one exists that must be absent. */
-    public boolean setAll(boolean onlyIfAllAbsent) {
+    /**
+     * Sets all keys of the batch in one step. Returns false, and sets none, if the condition fails for one.
+     *
+     * @param condition IF_ABSENT, IF_PRESENT or 0
+     */
+    public boolean setAll(int condition) {
         try {
-            return access.batches().writeAll(batch, onlyIfAllAbsent);
+            return access.batches().writeAll(batch, condition);
         } finally {
             batch.clear();
         }

@@ -149,6 +149,11 @@ public final class KvValueDescriptors {
             .redis("MSETNX", -3, KeySpec.EVERY_SECOND, DENYOOM)
             .at(MSETNX_ROUTE)
             .at(post("/kv/msetnx").compatible());
+    static final CommandSpec MSETEX = ALL.write(
+                    "kv.msetex", "Sets several keys atomically, with a condition and a time to live.")
+            .redisOnly("MSETEX", -4, KeySpec.COUNTED_PAIRS, DENYOOM);
+    static final CommandSpec DELIFEQ =
+            ALL.take("kv.delifeq", "Removes a key if it has this value.").redisOnly("DELIFEQ", 3, KeySpec.ONE, FAST);
     static final CommandSpec APPEND = RETRIED.write("kv.append", "Appends to a value.")
             .takes(NEW_VALUE)
             .answers(LENGTH, VERSION)

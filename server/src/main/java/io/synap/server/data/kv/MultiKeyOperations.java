@@ -7,6 +7,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandLimits;
@@ -148,7 +149,7 @@ final class MultiKeyOperations {
             throw JsonObjectReader.invalid("field 'pairs' is empty");
         }
         store.ensureLogCapacity(bytes);
-        return commands.setAll(onlyIfAllAbsent) ? count : -1;
+        return commands.setAll(onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0) ? count : -1;
     }
 
     private void checkCount(int count) {
@@ -182,7 +183,7 @@ final class MultiKeyOperations {
 
     private long addToBatch(long deadline) {
         allowed.require(store.key);
-        store.commands().addToSetAll(store.key, store.value, store.stored(deadline));
+        store.commands().addToSetAll(store.key, store.value, 0, store.stored(deadline));
         return (long) OPERATION_OVERHEAD_BYTES + store.key.length() + store.value.length();
     }
 

@@ -1,7 +1,6 @@
 package io.synap.server.data.kv;
 
 import io.synap.engine.kv.CollectionCursor;
-import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.stream.RoomCopier;
 import io.synap.engine.stream.StoredStreamEvent;
@@ -102,7 +101,7 @@ public final class RespObjectCommands {
     }
 
     private static boolean countsFrequency(RespCommandContext call) {
-        return call.loop().node().budget().policy() == EvictionPolicy.ALLKEYS_LFU;
+        return call.loop().node().budget().policy().countsFrequency();
     }
 
     /** MEMORY USAGE. */

@@ -5,6 +5,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -119,9 +120,9 @@ final class RespStringCommands {
         }
         kv.beginSetAll();
         for (int i = 1; i < call.count(); i += 2) {
-            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), 0);
+            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), 0, 0);
         }
-        boolean done = kv.setAll(onlyIfAllAbsent);
+        boolean done = kv.setAll(onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0);
         if (onlyIfAllAbsent) {
             call.reply().integer(done);
         } else {

@@ -2,21 +2,32 @@ package io.synap.server.data.kv;
 
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import org.jspecify.annotations.Nullable;
 
-/** SET, its older variants, and the commands that return a value and change it. Confined to one event loop. */
+/** SET, its variants, and the commands that return a value and change it. Confined to one event loop. */
 final class RespStringWriteCommands {
     private static final int RETURN_OLD = OperationFlags.RETURN_OLD;
+    private static final int PRESENCE = OperationFlags.IF_ABSENT | OperationFlags.IF_PRESENT;
+
+    /** The command whose options are parsed. */
+    private enum Options {
+        SET,
+        MSETEX,
+        GETEX
+    }
+
     private final KvService kv;
     private final OldValueReplyWriter old;
 
@@ -24,6 +35,9 @@ final class RespStringWriteCommands {
     private int flags;
     private long deadline;
     private long version;
+    /** The argument of IFEQ; 0 for none. */
+    private int expected;
+
     private boolean persist;
     private @Nullable ExpiryOption expiry;
 
@@ -40,11 +54,75 @@ final class RespStringWriteCommands {
         table.add(KvValueDescriptors.GETSET, this::getAndSet);
         table.add(KvValueDescriptors.GETDEL, this::getAndDelete);
         table.add(KvValueDescriptors.GETEX, this::getAndExpire);
+        table.add(KvValueDescriptors.DELIFEQ, this::deleteIfEqual);
+        table.add(KvValueDescriptors.MSETEX, this::setAll);
     }
 
     private void set(RespCommandContext call) {
-        parse(call, 3, true);
-        store(call, 2, flags);
+        parse(call, 3, Options.SET);
+        if (expected == 0) {
+            store(call, 2, flags);
+        } else {
+            setIfEqual(call);
+        }
+    }
+
+    /** The comparison and the write are one transaction. The log has a plain SET, because a replay needs no condition. */
+    private void setIfEqual(RespCommandContext call) {
+        ShardAccessor access = call.access();
+        beginComparison(call);
+        try {
+            if (hasValue(call, expected)) {
+                store(call, 2, flags);
+            } else if ((flags & RETURN_OLD) == 0 || !RespKeyReader.value(call, 1, call.reply())) {
+                call.reply().nullBulk();
+            }
+        } finally {
+            access.commit();
+        }
+    }
+
+    private void deleteIfEqual(RespCommandContext call) {
+        beginComparison(call);
+        try {
+            if (!hasValue(call, 2)) {
+                call.reply().integer(0);
+            } else if (!call.rejected(kv.delete(call.nameAt(1), 0, 0, ShardAccessor.noSink()))) {
+                call.reply().integer(1);
+            }
+        } finally {
+            call.access().commit();
+        }
+    }
+
+    /** Locks the key's shard. A comparison shows the value, so it needs the permission to read. */
+    private static void beginComparison(RespCommandContext call) {
+        NativeRange key = call.nameAt(1);
+        call.require(PermissionDomain.KV, Permission.READ, 1);
+        call.access().ensureServing();
+        call.access().begin(1L << HashSlots.shardOf(key.address(), key.length()));
+    }
+
+    private static boolean hasValue(RespCommandContext call, int argument) {
+        long entry = call.access().findLocked(call.key(1), call.length(1), ValueType.STRING);
+        return entry != 0 && KeyValueEntry.hasValue(entry, call.address(argument), call.length(argument));
+    }
+
+    private void setAll(RespCommandContext call) {
+        long keys = call.integerOr(1, 0);
+        if (keys < 1 || keys > Integer.MAX_VALUE) {
+            throw RespCommandContext.error("invalid numkeys value or out of range");
+        }
+        if (2 + 2 * keys > call.count()) {
+            throw RespCommandContext.syntax();
+        }
+        int end = 2 + 2 * (int) keys;
+        parse(call, end, Options.MSETEX);
+        kv.beginSetAll();
+        for (int i = 2; i < end; i += 2) {
+            kv.addToSetAll(call.nameAt(i), call.argument(i + 1), flags & OperationFlags.KEEP_DEADLINE, deadline);
+        }
+        call.reply().integer(kv.setAll(flags & PRESENCE));
     }
 
     private void setIfAbsent(RespCommandContext call) {
@@ -137,7 +215,7 @@ final class RespStringWriteCommands {
     }
 
     private void getAndExpire(RespCommandContext call) {
-        parse(call, 2, false);
+        parse(call, 2, Options.GETEX);
         NativeRange key = call.nameAt(1);
         RespReplyEncoder reply = call.reply();
         boolean found;
@@ -162,13 +240,14 @@ final class RespStringWriteCommands {
         flags = 0;
         deadline = 0;
         version = 0;
+        expected = 0;
         persist = false;
         expiry = null;
     }
 
-    /** Reads the options of SET, or of GETEX if {@code setting} is false. */
-    private void parse(RespCommandContext call, int from, boolean setting) {
+    private void parse(RespCommandContext call, int from, Options of) {
         begin();
+        boolean setting = of != Options.GETEX;
         int expiryArgument = 0;
         for (int i = from; i < call.count(); i++) {
             boolean more = i + 1 < call.count();
@@ -176,11 +255,13 @@ final class RespStringWriteCommands {
                 flag(OperationFlags.IF_ABSENT, OperationFlags.IF_PRESENT);
             } else if (setting && call.is(i, "XX")) {
                 flag(OperationFlags.IF_PRESENT, OperationFlags.IF_ABSENT);
-            } else if (setting && call.is(i, "GET")) {
+            } else if (of == Options.SET && call.is(i, "GET")) {
                 flags |= RETURN_OLD;
             } else if (setting && call.is(i, "KEEPTTL") && expiry == null) {
                 flags |= OperationFlags.KEEP_DEADLINE;
-            } else if (setting && call.is(i, "IFVERSION") && more) {
+            } else if (of == Options.SET && call.is(i, "IFEQ") && more && expected == 0 && (flags & PRESENCE) == 0) {
+                expected = ++i;
+            } else if (of == Options.SET && call.is(i, "IFVERSION") && more) {
                 flags |= OperationFlags.IF_VERSION;
                 version = call.integer(++i);
             } else if (!setting && call.is(i, "PERSIST") && expiry == null) {
@@ -199,7 +280,7 @@ final class RespStringWriteCommands {
     }
 
     private void flag(int wanted, int excluded) {
-        if ((flags & excluded) != 0) {
+        if ((flags & excluded) != 0 || expected != 0) {
             throw RespCommandContext.syntax();
         }
         flags |= wanted;

@@ -7,7 +7,10 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -17,20 +20,26 @@ public final class RespCommandTable {
     private final CaseInsensitiveNameTable<RespCommandEntry> commands;
     private final BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator;
 
+    /** By the name of the command. A decorator hides the type of a handler. */
+    private final Map<String, SubcommandDispatcher> containers;
+
     RespCommandTable() {
-        this(new CaseInsensitiveNameTable<>(), (_, handler) -> handler);
+        this(new CaseInsensitiveNameTable<>(), new HashMap<>(), (_, handler) -> handler);
     }
 
     private RespCommandTable(
             CaseInsensitiveNameTable<RespCommandEntry> commands,
+            Map<String, SubcommandDispatcher> containers,
             BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator) {
         this.commands = commands;
+        this.containers = containers;
         this.decorator = decorator;
     }
 
     /** A view of this table that wraps each handler when it is added. */
     public RespCommandTable decorated(BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> wrapper) {
-        return new RespCommandTable(commands, (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
+        return new RespCommandTable(
+                commands, containers, (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
     }
 
     /** A view of this table for handlers that can start a {@link ResumableCommand}. */
@@ -42,6 +51,9 @@ public final class RespCommandTable {
         String respName = command.redisName();
         int index = CommandCatalogue.indexOf(respName);
         CommandSpec spec = CommandCatalogue.ALL.get(index);
+        if (handler instanceof SubcommandDispatcher container) {
+            containers.put(respName, container);
+        }
         commands.put(
                 respName,
                 new RespCommandEntry(
@@ -50,6 +62,12 @@ public final class RespCommandTable {
                         respName.toLowerCase(Locale.ROOT),
                         spec.has(RedisCommandFlag.WRITE),
                         decorator.apply(spec, handler)));
+    }
+
+    /** The subcommands of a command; none if it has none. */
+    public List<SubcommandDispatcher.Subcommand> subcommands(CommandSpec command) {
+        SubcommandDispatcher container = containers.get(command.redisName());
+        return container == null ? List.of() : container.subcommands();
     }
 
     void requireComplete() {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** A command with subcommands, such as CLIENT. Confined to one event loop. */
 public final class SubcommandDispatcher implements RespCommandHandler {
     /** A subcommand. Its arity includes both names. */
-    private record Subcommand(String fullName, int arity, RespCommandHandler handler) {
+    public record Subcommand(String fullName, int arity, String summary, RespCommandHandler handler) {
         boolean accepts(int arguments) {
             return arity >= 0 ? arguments == arity : arguments >= -arity;
         }
@@ -19,20 +19,31 @@ public final class SubcommandDispatcher implements RespCommandHandler {
 
     private final String container;
     private final CaseInsensitiveNameTable<Subcommand> table = new CaseInsensitiveNameTable<>();
+    private final List<Subcommand> all = new ArrayList<>();
     private @Nullable RespCommandHandler alone;
     private final List<String> help = new ArrayList<>();
 
     public SubcommandDispatcher(String container) {
         this.container = container;
         help.add(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
-        table.put("HELP", new Subcommand(fullName("HELP"), 2, this::help));
+        put("HELP", 2, "Print this help.", this::help);
     }
 
     public SubcommandDispatcher add(String name, int arity, String explanation, RespCommandHandler handler) {
-        table.put(name, new Subcommand(fullName(name), arity, handler));
+        put(name, arity, explanation, handler);
         help.add(name);
         help.add("    " + explanation);
         return this;
+    }
+
+    private void put(String name, int arity, String summary, RespCommandHandler handler) {
+        Subcommand added = new Subcommand(fullName(name), arity, summary, handler);
+        table.put(name, added);
+        all.add(added);
+    }
+
+    public List<Subcommand> subcommands() {
+        return List.copyOf(all);
     }
 
     /** Sets the handler of the command without a subcommand. */

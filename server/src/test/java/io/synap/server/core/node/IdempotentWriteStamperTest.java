@@ -16,6 +16,7 @@ import io.synap.protocol.operation.IdempotencySessionId;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.OperationWriter;
 import java.time.Clock;
@@ -54,7 +55,7 @@ final class IdempotentWriteStamperTest {
         for (String key : keys) {
             batch.add(append(key));
         }
-        return access.batches().writeAll(batch, onlyIfAllAbsent);
+        return access.batches().writeAll(batch, onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0);
     }
 
     private void within(long number) {
@@ -149,12 +150,12 @@ final class IdempotentWriteStamperTest {
             batch.add(append("k" + i % 100));
         }
         within(1);
-        assertThat(access.batches().writeAll(batch, false)).isTrue();
+        assertThat(access.batches().writeAll(batch, 0)).isTrue();
         within(1);
-        assertThat(access.batches().writeAll(batch, false)).isTrue();
+        assertThat(access.batches().writeAll(batch, 0)).isTrue();
         batch.add(append("one more"));
         within(2);
-        assertThat(refusal(() -> access.batches().writeAll(batch, false))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        assertThat(refusal(() -> access.batches().writeAll(batch, 0))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
         access.within(null);
         assertThat(write("k0").number()).isEqualTo(657);
         assertThat(write("one more").number()).isEqualTo(1);

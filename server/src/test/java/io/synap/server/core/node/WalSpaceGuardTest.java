@@ -94,7 +94,7 @@ final class WalSpaceGuardTest {
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));
                 batch.add(new KvOperation.Append(Bytes.utf8("k" + i % 100), Bytes.of(new byte[100])));
                 try {
-                    assertThat(access.batches().writeAll(batch, false)).isTrue();
+                    assertThat(access.batches().writeAll(batch, 0)).isTrue();
                     written++;
                 } catch (SynapException refused) {
                     assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);

@@ -94,7 +94,7 @@ final class WriteAdmissionControlTest {
             batch.add(operation);
         }
         try {
-            var _ = access.batches().writeAll(batch, false);
+            var _ = access.batches().writeAll(batch, 0);
             return null;
         } catch (SynapException refused) {
             return refused.code();

@@ -40,6 +40,19 @@ class CollectionComparisonTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void everyReplyToValkeysAdditionsIsTheSame(int version) throws IOException {
+        try (RedisComparisonFixture peers = RedisComparisonFixture.valkey(version)) {
+            peers.play("/resp/comparison-valkey.txt");
+            String large = "v".repeat(150_000);
+            peers.same("SET", "large", large + "a");
+            peers.same("DELIFEQ", "large", large + "b");
+            peers.same("SET", "large", "b", "IFEQ", large + "b", "GET");
+            assertThat(peers.same("DELIFEQ", "large", large + "a")).isEqualTo(":1\r\n");
+        }
+    }
+
     @Test
     void everyCommandRefusesAStringAndTooFewArguments() throws IOException {
         try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {

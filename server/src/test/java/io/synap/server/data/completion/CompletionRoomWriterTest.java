@@ -76,7 +76,7 @@ final class CompletionRoomWriterTest {
         ShardAccessor access = node.newAccess();
         OperationBatch batch = new OperationBatch();
         batch.add(operation);
-        assertThat(access.batches().writeAll(batch, false)).isTrue();
+        assertThat(access.batches().writeAll(batch, 0)).isTrue();
     }
 
     @Test

@@ -333,6 +333,11 @@ public final class RespTestServer implements AutoCloseable {
         }
 
         @Override
+        public String sentinelName() {
+            return "mymaster";
+        }
+
+        @Override
         public void info(String section, BiConsumer<String, Object> line) {
             if (section.equals("server")) {
                 line.accept("synap_version", "test");

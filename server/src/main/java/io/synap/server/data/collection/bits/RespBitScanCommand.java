@@ -85,7 +85,7 @@ final class RespBitScanCommand implements ResumableCommand {
     private void readRange(RespCommandContext request, long length) {
         int first = wanted == COUNT ? 2 : 3;
         int given = request.count() - first;
-        if (given > 3 || (wanted == COUNT && given == 1)) {
+        if (given > 3) {
             throw CollectionArgumentParser.syntax();
         }
         long start = given > 0 ? request.integer(first) : 0;

@@ -77,10 +77,24 @@ public final class RespXReadCommand {
             StreamRoom found = reader.open(call.nameAt(room));
             id.set(found == null ? 0 : found.lastIdMillis(), found == null ? 0 : found.lastIdNumber());
             reader.close();
+        } else if (call.is(argument, "+")) {
+            beforeLastEvent(reader.open(call.nameAt(room)));
+            reader.close();
         } else if (call.is(argument, ">")) {
             throw RespCommandContext.error(NOT_GROUPED);
         } else {
             RespStreamCommands.readId(call, argument, id);
+        }
+    }
+
+    /** Sets the id after which the last event follows, or in an empty room the next one. */
+    private void beforeLastEvent(@Nullable StreamRoom room) {
+        long last = room == null ? 0 : room.lastEvent();
+        if (last == 0) {
+            id.set(0, 0);
+        } else {
+            var _ = id.set(StoredStreamEvent.idMillis(last), StoredStreamEvent.idNumber(last))
+                    .decrement();
         }
     }
 

@@ -26,6 +26,9 @@ public interface RespAdminOperations {
     /** Adds lines to a section of INFO, whose name is in lower case. */
     default void info(String section, BiConsumer<String, Object> line) {}
 
+    /** The master name that Sentinel clients ask for. */
+    String sentinelName();
+
     /** Takes a snapshot; completes when it is on disk. */
     Future<Void> snapshotNow();
 

@@ -49,6 +49,8 @@ final class RespClientCommands {
         client.add("GETNAME", 2, "Return this connection's name.", RespClientCommands::getName);
         client.add("SETNAME", 3, "Name this connection.", RespClientCommands::setName);
         client.add("SETINFO", 4, "Set the name or version of the client library.", RespClientCommands::setInfo);
+        client.add(
+                "CAPA", -3, "Accepted; it has no effect.", call -> call.reply().ok());
         client.add("KILL", -3, "Close connections.", forAdmins(this::kill));
         client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::onOrOff);
         client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::onOrOff);

@@ -64,7 +64,7 @@ final class RespClusterCommands {
         return joined(node);
     }
 
-    private static LeaderTracker joined(DataNode member) {
+    static LeaderTracker joined(DataNode member) {
         LeaderTracker leadership = member.leadership();
         if (leadership == null) {
             throw RespCommandContext.error(DISABLED);
@@ -88,7 +88,7 @@ final class RespClusterCommands {
     }
 
     /** Members are known by names, which other groups can use too; Redis has 40 hexadecimal digits. */
-    private static String id(int group, String member) {
+    static String id(int group, String member) {
         String name = group == ShardGroupTopology.FIRST ? member : group + " " + member;
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest(name.getBytes(StandardCharsets.UTF_8));

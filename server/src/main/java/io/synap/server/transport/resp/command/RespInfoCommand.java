@@ -3,6 +3,7 @@ package io.synap.server.transport.resp.command;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.InfoPermissionFilter;
+import io.synap.server.core.metrics.ProcessMetrics;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.KeyCounts;
 import io.synap.server.core.node.ReplicationRole;
@@ -163,6 +164,9 @@ final class RespInfoCommand {
         long max = node.budget().maxBytes();
         lines.put("used_memory", used);
         lines.put("used_memory_human", human(used));
+        long resident = ProcessMetrics.residentBytes();
+        lines.put("used_memory_rss", resident);
+        lines.put("used_memory_rss_human", human(resident));
         long peak = shared.statistics().peakBytes(used);
         lines.put("used_memory_peak", peak);
         lines.put("used_memory_peak_human", human(peak));
@@ -172,15 +176,17 @@ final class RespInfoCommand {
         lines.put("allocator_allocated", node.engine().reservedBytes());
         lines.put("java_heap_used", java.totalMemory() - java.freeMemory());
         lines.put("java_heap_max", java.maxMemory());
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
+            lines.put("total_system_memory", system.getTotalMemorySize());
+        }
         lines.put("maxmemory", max);
         lines.put("maxmemory_human", human(max));
         lines.put("maxmemory_messages", node.budget().familiesMaxBytes());
-        lines.put(
-                "maxmemory_policy",
-                node.budget().policy().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+        lines.put("maxmemory_policy", node.budget().policy().text());
         lines.put(
                 "mem_fragmentation_ratio",
                 RespInfoStatistics.twoPlaces(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
+        lines.put("mem_fragmentation_bytes", Math.max(0, node.engine().reservedBytes() - used));
         lines.put("mem_clients_normal", shared.buffers().taken());
         lines.put("mem_allocator", "synap");
     }
@@ -206,7 +212,9 @@ final class RespInfoCommand {
     private static void cpu(Map<String, Object> lines) {
         var system = ManagementFactory.getOperatingSystemMXBean();
         if (system instanceof com.sun.management.OperatingSystemMXBean process) {
-            double seconds = process.getProcessCpuTime() / 1e9;
+            double kernel = ProcessMetrics.systemCpuSeconds();
+            double seconds = process.getProcessCpuTime() / 1e9 - kernel;
+            lines.put("used_cpu_sys", String.format(Locale.ROOT, "%.6f", kernel));
             lines.put("used_cpu_user", String.format(Locale.ROOT, "%.6f", seconds));
         }
         lines.put("available_processors", Runtime.getRuntime().availableProcessors());

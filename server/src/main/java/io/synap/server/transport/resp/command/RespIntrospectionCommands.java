@@ -12,51 +12,53 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SubcommandDispatcher;
-import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** COMMAND: describes all commands. Confined to one event loop. */
 final class RespIntrospectionCommands {
     /** A command, or a subcommand with the specification of its command. */
-    private record Named(String name, CommandSpec spec, int arity, KeySpec keys, List<Named> subcommands) {
+    private record Named(
+            String name, String summary, CommandSpec spec, int arity, KeySpec keys, List<Named> subcommands) {
+        Stream<Named> withSubcommands() {
+            return Stream.concat(Stream.of(this), subcommands.stream());
+        }
+
         boolean accepts(int arguments) {
             return arity >= 0 ? arguments == arity : arguments >= -arity;
         }
     }
 
-    /** The arity of subcommands that take a key, although their command has none. Cluster clients look for the key there. */
-    private static final Map<String, Integer> KEY_SUBCOMMANDS = new TreeMap<>(Map.of(
-            "memory|usage", -3, "object|encoding", 3, "object|freq", 3, "object|idletime", 3, "object|refcount", 3));
+    /** The subcommands that take a key, although their command has none. Cluster clients look for the key there. */
+    private static final Set<String> KEY_SUBCOMMANDS =
+            Set.of("memory|usage", "object|encoding", "object|freq", "object|idletime", "object|refcount");
+
+    /** Longer than any name. */
+    private static final int NAME_CHARS_MAX = 64;
 
     /** The options that name a destination. */
     private static final List<String> STORES = List.of("STORE", "STOREDIST");
 
-    private final CaseInsensitiveNameTable<Named> byName = new CaseInsensitiveNameTable<>();
+    private final Map<String, Named> byName = new HashMap<>();
     private final List<Named> all = new ArrayList<>();
     private final SubcommandDispatcher subcommands = new SubcommandDispatcher("COMMAND");
 
     void register(RespCommandTable table) {
-        for (CommandSpec spec : CommandCatalogue.ALL) {
-            if (!spec.redisName().isEmpty()) {
-                String name = spec.redisName().toLowerCase(Locale.ROOT);
-                Named named = new Named(name, spec, spec.arity(), spec.keys(), keySubcommands(name, spec));
-                byName.put(spec.redisName(), named);
-                all.add(named);
-            }
-        }
         subcommands.add(
                 "COUNT",
                 2,
                 "Return the number of commands.",
-                call -> call.reply().integer(all.size()));
+                call -> call.reply().integer(all(call).size()));
         subcommands.add("INFO", -2, "Describe commands.", this::info);
         subcommands.add("DOCS", -2, "Explain commands.", this::docs);
         subcommands.add("LIST", -2, "Return the names of commands.", this::list);
@@ -69,26 +71,45 @@ final class RespIntrospectionCommands {
         table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.alone(this::command));
     }
 
-    private static List<Named> keySubcommands(String name, CommandSpec spec) {
-        return KEY_SUBCOMMANDS.entrySet().stream()
-                .filter(each -> each.getKey().startsWith(name + "|"))
-                .map(each -> new Named(each.getKey(), spec, each.getValue(), KeySpec.AFTER_SUBCOMMAND, List.of()))
-                .toList();
+    /** All commands. They are collected at the first use, when every family has registered its subcommands. */
+    private List<Named> all(RespCommandContext call) {
+        if (all.isEmpty()) {
+            for (CommandSpec spec : CommandCatalogue.ALL) {
+                if (!spec.redisName().isEmpty()) {
+                    add(spec, call.loop().commands().subcommands(spec));
+                }
+            }
+        }
+        return all;
+    }
+
+    private void add(CommandSpec spec, List<SubcommandDispatcher.Subcommand> registered) {
+        List<Named> children = new ArrayList<>();
+        for (SubcommandDispatcher.Subcommand each : registered) {
+            String name = each.fullName();
+            KeySpec inherited = name.endsWith("|help") ? KeySpec.NONE : spec.keys();
+            KeySpec keys = KEY_SUBCOMMANDS.contains(name) ? KeySpec.AFTER_SUBCOMMAND : inherited;
+            children.add(new Named(name, each.summary(), spec, each.arity(), keys, List.of()));
+        }
+        String name = spec.redisName().toLowerCase(Locale.ROOT);
+        Named command = new Named(name, spec.summary(), spec, spec.arity(), spec.keys(), children);
+        all.add(command);
+        command.withSubcommands().forEach(each -> byName.put(each.name(), each));
     }
 
     private void command(RespCommandContext call) {
-        call.reply().array(all.size());
+        call.reply().array(all(call).size());
         all.forEach(each -> describe(call.reply(), each));
     }
 
     private @Nullable Named named(RespCommandContext call, int argument) {
-        return byName.get(call.address(argument), call.length(argument));
+        var _ = all(call);
+        return byName.get(call.arguments().latin1(argument, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
 
     private void info(RespCommandContext call) {
         if (call.count() == 2) {
-            call.reply().array(all.size());
-            all.forEach(each -> describe(call.reply(), each));
+            command(call);
             return;
         }
         call.reply().array(call.count() - 2);
@@ -164,7 +185,7 @@ final class RespIntrospectionCommands {
             beginSpecification(reply, "find_keys", "keynum", 3);
             reply.field("keynumidx", 0);
             reply.field("firstkey", 1);
-            reply.field("keystep", 1);
+            reply.field("keystep", keys.countedStep());
         }
         for (int i = 0; keys.optionsAt() > 0 && i < STORES.size(); i++) {
             describeSearch(reply, spec, STORES.get(i), keys.optionsAt());
@@ -216,7 +237,7 @@ final class RespIntrospectionCommands {
     private void docs(RespCommandContext call) {
         List<Named> wanted = new ArrayList<>();
         if (call.count() == 2) {
-            wanted.addAll(all);
+            wanted.addAll(all(call));
         }
         for (int i = 2; i < call.count(); i++) {
             Named one = named(call, i);
@@ -229,36 +250,38 @@ final class RespIntrospectionCommands {
         for (Named each : wanted) {
             reply.bulk(each.name());
             reply.map(3);
-            reply.field("summary", each.spec().summary());
+            reply.field("summary", each.summary());
             reply.field("since", "1.0.0");
             reply.field("group", each.spec().family().group());
         }
     }
 
     private void list(RespCommandContext call) {
-        List<String> names = new ArrayList<>();
-        if (call.count() == 2) {
-            all.forEach(each -> names.add(each.name()));
-        } else if (call.count() == 5 && call.is(2, "FILTERBY") && call.is(3, "PATTERN")) {
-            String pattern = call.text(4).toLowerCase(Locale.ROOT);
-            Glob glob = new Glob(pattern.getBytes(StandardCharsets.ISO_8859_1));
-            for (Named each : all) {
-                if (glob.matches(each.name())) {
-                    names.add(each.name());
-                }
-            }
-        } else if (call.count() == 5 && call.is(2, "FILTERBY") && call.is(3, "ACLCAT")) {
-            String category = "@" + call.text(4).toLowerCase(Locale.ROOT);
-            for (Named each : all) {
-                if (categories(each.spec()).contains(category)) {
-                    names.add(each.name());
-                }
-            }
-        } else if (call.count() != 5 || !call.is(2, "FILTERBY") || !call.is(3, "MODULE")) {
+        Predicate<Named> filter = call.count() == 2 ? _ -> true : filter(call);
+        List<Named> listed = all(call).stream()
+                .flatMap(Named::withSubcommands)
+                .filter(filter)
+                .toList();
+        call.reply().set(listed.size());
+        listed.forEach(each -> call.reply().bulk(each.name()));
+    }
+
+    private static Predicate<Named> filter(RespCommandContext call) {
+        if (call.count() != 5 || !call.is(2, "FILTERBY")) {
             throw RespCommandContext.syntax();
         }
-        call.reply().set(names.size());
-        names.forEach(call.reply()::bulk);
+        String value = call.text(4).toLowerCase(Locale.ROOT);
+        if (call.is(3, "PATTERN")) {
+            Glob glob = new Glob(value.getBytes(StandardCharsets.ISO_8859_1));
+            return each -> glob.matches(each.name());
+        }
+        if (call.is(3, "ACLCAT")) {
+            return each -> categories(each.spec()).contains("@" + value);
+        }
+        if (call.is(3, "MODULE")) {
+            return _ -> false;
+        }
+        throw RespCommandContext.syntax();
     }
 
     private void getKeys(RespCommandContext call, boolean withFlags) {

@@ -38,6 +38,7 @@ public final class RespServerFamily {
         new RespServerCommands(shared, admin, memoryUsage).register(table);
         new RespPersistenceCommands(shared, admin).register(table);
         new RespClusterCommands(shared.node()).register(table);
+        new RespSentinelCommands(shared.node(), admin.sentinelName()).register(table);
         new RespWaitCommands(shared.node()).register(table);
         table.add(ServerCommandDescriptors.MONITOR, shared.monitors()::begin);
     }

@@ -52,7 +52,7 @@ public final class RespKeyArguments {
             long address = arguments.address(counter);
             int length = arguments.length(counter);
             counted = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
-            if (counted < 1 || counted >= count - counter) {
+            if (counted < 1 || counted > (count - counter - 1) / keys.countedStep()) {
                 return initial;
             }
         }
@@ -60,8 +60,8 @@ public final class RespKeyArguments {
         for (int i = first; first > name && i <= last; i += Math.max(1, keys.step())) {
             result = folder.add(result, arguments, i);
         }
-        for (int i = 1; i <= counted; i++) {
-            result = folder.add(result, arguments, counter + i);
+        for (int i = 0; i < counted; i++) {
+            result = folder.add(result, arguments, counter + 1 + i * keys.countedStep());
         }
         int destination = keys.optionsAt() > 0 ? destination(arguments, name + keys.optionsAt()) : 0;
         return destination > 0 ? folder.add(result, arguments, destination) : result;

@@ -1,0 +1,154 @@
+package io.synap.server.transport.resp.command;
+
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.admin.ServerCommandDescriptors;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.topology.RedisClusterAddress;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SubcommandDispatcher;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The queries of Redis Sentinel. Each member answers as a sentinel: the leader of its group is the master, and the other members are
+ * replicas. Confined to one event loop.
+ */
+final class RespSentinelCommands {
+    private final DataNode node;
+    private final String masterName;
+
+    RespSentinelCommands(DataNode node, String masterName) {
+        this.node = node;
+        this.masterName = masterName;
+    }
+
+    void register(RespCommandTable table) {
+        SubcommandDispatcher sentinel = new SubcommandDispatcher("SENTINEL")
+                .add("GET-MASTER-ADDR-BY-NAME", 3, "Return the address of the leader.", this::address)
+                .add("GET-PRIMARY-ADDR-BY-NAME", 3, "Return the address of the leader.", this::address)
+                .add("MASTERS", 2, "Describe the leader, in a list.", this::masters)
+                .add("PRIMARIES", 2, "Describe the leader, in a list.", this::masters)
+                .add("MASTER", 3, "Describe the leader.", this::master)
+                .add("PRIMARY", 3, "Describe the leader.", this::master)
+                .add("REPLICAS", 3, "Describe the followers.", this::replicas)
+                .add("SLAVES", 3, "Describe the followers.", this::replicas)
+                .add("SENTINELS", 3, "Describe the other members.", this::sentinels);
+        table.add(ServerCommandDescriptors.SENTINEL, sentinel);
+    }
+
+    private LeaderTracker leadership() {
+        return RespClusterCommands.joined(node);
+    }
+
+    /** A member without contact must not name a leader, so that the client asks the next one. */
+    private Server leader() {
+        LeaderTracker leadership = leadership();
+        Server leader = leadership.isLeader(leadership.self()) ? leadership.leader() : leadership.otherLeader();
+        if (leader == null) {
+            throw new SynapException(ErrorCode.NO_LEADER);
+        }
+        return leader;
+    }
+
+    private void requireName(RespCommandContext call) {
+        if (!call.text(2).equals(masterName)) {
+            throw RespCommandContext.error("No such master with that name");
+        }
+    }
+
+    private void address(RespCommandContext call) {
+        Server leader = leader();
+        if (!call.text(2).equals(masterName)) {
+            call.reply().nullArray();
+            return;
+        }
+        call.reply().array(2);
+        call.reply().bulk(RedisClusterAddress.host(leader));
+        call.reply().bulk(Integer.toString(leader.ports().resp()));
+    }
+
+    private void masters(RespCommandContext call) {
+        writeAll(call.reply(), List.of(describeLeader()));
+    }
+
+    private void master(RespCommandContext call) {
+        requireName(call);
+        write(call.reply(), describeLeader());
+    }
+
+    private Map<String, Object> describeLeader() {
+        Server leader = leader();
+        int others = others(leader.name()).size();
+        Map<String, Object> fields = describe(leader, masterName, "master");
+        fields.put("role-reported", "master");
+        fields.put("num-slaves", others);
+        fields.put("num-other-sentinels", others);
+        return fields;
+    }
+
+    private void replicas(RespCommandContext call) {
+        requireName(call);
+        Server leader = leader();
+        writeAll(
+                call.reply(),
+                others(leader.name()).stream()
+                        .map(each -> describeFollower(each, leader))
+                        .toList());
+    }
+
+    private Map<String, Object> describeFollower(Server follower, Server leader) {
+        Map<String, Object> fields = describe(follower, RedisClusterAddress.of(follower), "slave");
+        fields.put("role-reported", "slave");
+        fields.put("master-link-status", "ok");
+        fields.put("master-host", RedisClusterAddress.host(leader));
+        fields.put("master-port", leader.ports().resp());
+        return fields;
+    }
+
+    private void sentinels(RespCommandContext call) {
+        requireName(call);
+        writeAll(
+                call.reply(),
+                others(leadership().self()).stream()
+                        .map(each -> describe(each, id(each), "sentinel"))
+                        .toList());
+    }
+
+    /** The members that answer and have a port for the Redis protocol, except one. */
+    private List<Server> others(String name) {
+        return leadership().servers().stream()
+                .filter(each -> !each.name().equals(name) && each.ports().resp() > 0)
+                .toList();
+    }
+
+    private Map<String, Object> describe(Server member, String name, String flags) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", name);
+        fields.put("ip", RedisClusterAddress.host(member));
+        fields.put("port", member.ports().resp());
+        fields.put("runid", id(member));
+        fields.put("flags", flags);
+        return fields;
+    }
+
+    private String id(Server member) {
+        return RespClusterCommands.id(node.groups().self(), member.name());
+    }
+
+    private static void writeAll(RespReplyEncoder reply, List<Map<String, Object>> members) {
+        reply.array(members.size());
+        members.forEach(each -> write(reply, each));
+    }
+
+    /** Sentinel sends numbers as strings too. */
+    private static void write(RespReplyEncoder reply, Map<String, Object> fields) {
+        reply.map(fields.size());
+        fields.forEach((name, value) -> reply.field(name, value.toString()));
+    }
+}
