@@ -17,11 +17,13 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
+import io.synap.protocol.tiering.RunId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     private final long leftBytesMax;
     private final long sequence;
     private final long time;
+    private final Map<RunId, Integer> runs;
     private final long replacements;
     private final ShardImageBuffer slice;
     private final BTreeImageWriter trees = new BTreeImageWriter();
@@ -95,6 +98,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         this.leftBytesMax = LEFT_LIMITS * savedBytesMax;
         this.sequence = shard.sequence();
         this.time = shard.time();
+        this.runs = shard.streams().history().runs();
         this.replacements = shard.replacements;
         for (int number = 0; number < EncodedOperation.DATABASES; number++) {
             // Database 0 is always a part, so that it limits the number of images.
@@ -120,6 +124,11 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     @Override
     public long time() {
         return time;
+    }
+
+    @Override
+    public Map<RunId, Integer> runs() {
+        return runs;
     }
 
     @Override

@@ -86,7 +86,7 @@ public final class Shard implements CollectionCursor.Owner {
         this.valueBytesMax = options.valueBytesMax();
         DataTypeStore.Parts parts = new DataTypeStore.Parts(pool, options.hashSeed(), units, this::ready);
         this.queues = new ShardQueueStore(parts);
-        this.streams = new ShardStreamStore(parts);
+        this.streams = new ShardStreamStore(parts, this::time);
         this.topics = new ShardTopicStore(parts);
         this.sessions = new IdempotencySessionStore(parts);
         this.records = new ShardSystemRecordStore(parts);

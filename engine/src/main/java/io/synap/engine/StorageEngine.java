@@ -8,7 +8,11 @@ import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.StateMachine;
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunStore;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * The state of a node: 64 shards and their shared memory. Thread-safe: its methods take the shard's lock. Code that
@@ -231,6 +235,32 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         } finally {
             target.unlock();
         }
+    }
+
+    @Override
+    public void useRunStore(RunStore store) {
+        for (Shard shard : shards) {
+            shard.lock();
+            try {
+                shard.streams().history().useStore(store);
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    @Override
+    public Map<RunId, Integer> runs() {
+        Map<RunId, Integer> runs = new HashMap<>();
+        for (Shard shard : shards) {
+            shard.visit();
+            try {
+                runs.putAll(shard.streams().history().runs());
+            } finally {
+                shard.unlock();
+            }
+        }
+        return runs;
     }
 
     @Override

@@ -154,6 +154,11 @@ final class ConsumerGroupStore {
         };
     }
 
+    /** An event for a delivery: with its fields if it is sealed and was {@linkplain ShardHistory#stage staged}. */
+    long staged(long event) {
+        return rooms.runs.fields.staged(event);
+    }
+
     private void changed(SharedConsumerGroup group, long protectedBefore) {
         reschedule(group);
         if (group.protectedOffset() != protectedBefore) {

@@ -4,6 +4,7 @@ import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.operation.StreamEventFieldFormat;
+import java.util.Map;
 
 /**
  * Finds events of a shard's rooms in database 0 by their correlation_id and their causation_id, in the order in which they were
@@ -63,36 +64,47 @@ final class EventCorrelationIndex {
         return items;
     }
 
-    /** See {@link ShardStreamStore#correlated}. */
-    long correlated(long id, int length, long after, int most, RoomEventSink sink) {
-        return find(correlations, StreamEventFieldFormat.CORRELATION_ID, id, length, after, most, sink);
-    }
-
-    /** See {@link ShardStreamStore#caused}. */
-    long caused(long id, int length, long after, int most, RoomEventSink sink) {
-        return find(causations, StreamEventFieldFormat.CAUSATION_ID, id, length, after, most, sink);
-    }
-
-    private long find(OrderedIndex index, int field, long id, int length, long after, int most, RoomEventSink sink) {
+    /** Searches a field of the events in memory and of the sealed ones, see {@link ShardStreamStore#correlated}. */
+    long find(int field, long id, int length, long after, int most, ShardRunTable runs, RoomEventSink sink) {
+        OrderedIndex index = field == StreamEventFieldFormat.CORRELATION_ID ? correlations : causations;
         long hash = StreamEventFieldCursor.hash(id, length, seed);
+        SealedCauseIndex.Slice sealed = runs.causes.search(field, id, length, after, most);
         long place = after;
         int found = 0;
-        for (int looked = 0; index.seek(hash, place + 1, item) && item.major == hash; looked++) {
-            if (found == most || looked >= (long) most * SCANNED_PER_EVENT) {
+        for (int looked = 0; ; looked++) {
+            long inMemory = index.seek(hash, place + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
+            Map.Entry<Long, SealedCauseIndex.Candidate> candidate = sealed.candidates.firstEntry();
+            long next = candidate == null ? inMemory : Math.min(inMemory, candidate.getKey());
+            if (next > sealed.lastPlace) {
+                return sealed.lastPlace;
+            } else if (next == Long.MAX_VALUE) {
+                return -1;
+            } else if (found == most || looked >= (long) most * SCANNED_PER_EVENT) {
                 return place;
             }
-            place = item.minor;
-            StreamEventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
-            if (chunk == null || chunk.dropped || chunk.room.database() != 0) {
-                continue;
+            StreamRoom room;
+            long event;
+            // A sealed event is also in the index until its chunk is freed.
+            if (candidate != null && candidate.getKey() == next) {
+                room = candidate.getValue().room();
+                event = runs.fields.read(candidate.getValue().event());
+                if (event == 0 && found == 0) {
+                    throw sealed.miss();
+                } else if (event == 0) {
+                    return place;
+                }
+                sealed.candidates.remove(next);
+            } else {
+                StreamEventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
+                room = chunk == null || chunk.dropped || chunk.room.database() != 0 ? null : chunk.room;
+                event = chunk == null ? 0 : chunk.find(chunk.baseOffset + (item.payload & WITHIN_MASK));
             }
-            long event = chunk.find(chunk.baseOffset + (item.payload & WITHIN_MASK));
-            if (event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
+            place = next;
+            if (room != null && event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
                 found++;
-                sink.event(chunk.room, event);
+                sink.event(room, event);
             }
         }
-        return -1;
     }
 
     /** Removes everything, after its nodes were freed. */

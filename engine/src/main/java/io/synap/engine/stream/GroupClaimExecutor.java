@@ -144,8 +144,14 @@ final class GroupClaimExecutor {
             group.counts.delivered++;
             group.counts.redelivered++;
         }
-        GroupEventDelivery.write(scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : group.event(block), block);
+        GroupEventDelivery.write(
+                scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : space.staged(group.event(block)), block);
         sink.value(scratch.address());
+    }
+
+    /** The pending events that an automatic claim checks at most. */
+    static long looksMax(int count) {
+        return Math.max(count, Math.min((long) count * SCANNED_PER_ITEM, LOOKS_MAX));
     }
 
     /** Returns whether anything changed. The last delivery may be a cursor, where the next claim continues. */
@@ -156,7 +162,7 @@ final class GroupClaimExecutor {
         long bytesLeft = body.getLong();
         justIds = body.getByte() != 0;
         consumersMax = body.getInt();
-        long looksLeft = Math.max(countLeft, Math.min((long) countLeft * SCANNED_PER_ITEM, LOOKS_MAX));
+        long looksLeft = looksMax(countLeft);
         long claimed = 0;
         while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && looksLeft-- > 0) {
             long block = group.pending(offset);

@@ -10,7 +10,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 /** Delivers a group's events to its consumers. Confined to its shard's lock. */
 final class GroupReadExecutor {
     /** The maximum number of removed events that one operation skips. */
-    private static final int GONE_MAX = 1000;
+    static final int GONE_MAX = 1000;
 
     private final ConsumerGroupStore space;
     private final GroupAckExecutor settlement;
@@ -72,7 +72,7 @@ final class GroupReadExecutor {
         return count > 0 || gone > 0 || group.consumerCount() > consumersBefore;
     }
 
-    private static boolean isFull(SharedConsumerGroup group) {
+    static boolean isFull(SharedConsumerGroup group) {
         return group.pendingCount() >= group.config.pendingMax();
     }
 
@@ -107,9 +107,9 @@ final class GroupReadExecutor {
     private void sink(long event, long block, boolean noAck, boolean redelivered, OperationResultSink sink) {
         long delivery = scratch.address();
         if (noAck) {
-            GroupEventDelivery.writeDone(delivery, event);
+            GroupEventDelivery.writeDone(delivery, space.staged(event));
         } else {
-            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, event, block);
+            GroupEventDelivery.write(delivery, GroupEventDelivery.EVENT, space.staged(event), block);
         }
         GroupEventDelivery.setRedelivered(delivery, redelivered);
         sink.value(delivery);
@@ -193,7 +193,10 @@ final class GroupReadExecutor {
                 changes = true;
             }
             GroupEventDelivery.write(
-                    scratch.address(), event == 0 ? GroupEventDelivery.GONE : GroupEventDelivery.EVENT, event, block);
+                    scratch.address(),
+                    event == 0 ? GroupEventDelivery.GONE : GroupEventDelivery.EVENT,
+                    space.staged(event),
+                    block);
             sink.value(scratch.address());
             offset = group.ledger.nextOf(consumer.slot, offset + 1);
         }
@@ -201,7 +204,7 @@ final class GroupReadExecutor {
         return changes;
     }
 
-    private static long behind(SharedConsumerGroup group, long millis, long number) {
+    static long behind(SharedConsumerGroup group, long millis, long number) {
         if (number != -1) {
             return group.pendingCeilingOfId(millis, number + 1);
         }

@@ -1,13 +1,16 @@
 package io.synap.engine.stream;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
  * Events that retention removed from a room while they were dead letters of groups that protect their events. They can
- * still be redriven, but not read in any other way. Confined to its shard's lock.
+ * still be redriven, but not read in any other way. Confined to its shard's lock. A sealed event stays an outline, and refers to its run.
  */
 final class RetainedDeadLetterEvents {
     private final StreamRoom room;
@@ -15,6 +18,8 @@ final class RetainedDeadLetterEvents {
     private final LongConsumer usage;
     /** By the offset of the first event that was added. */
     private final TreeMap<Long, StreamEventChunk> byOffset = new TreeMap<>();
+    /** No sealed event before this offset has a run that contains other events than dead letters. It is not a part of the state. */
+    private long isolatedBelow;
 
     /**
      * @param usage receives the change of the logical size
@@ -23,6 +28,10 @@ final class RetainedDeadLetterEvents {
         this.room = room;
         this.chunks = chunks;
         this.usage = usage;
+    }
+
+    boolean isEmpty() {
+        return byOffset.isEmpty();
     }
 
     /** The event with this offset; 0 if there is none. */
@@ -47,11 +56,11 @@ final class RetainedDeadLetterEvents {
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
     void keep(long event) {
         // Indexes refer to the room's event, not to the copy.
-        int flags = StoredStreamEvent.flags(event)
-                & (StoredStreamEvent.LARGE | StoredStreamEvent.WIDE_NUMBER | StoredStreamEvent.OWN_TIME);
+        int flags = StoredStreamEvent.flags(event) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
         boolean large = StoredStreamEvent.isLarge(event);
         int head = StoredStreamEvent.headLength(flags);
-        int length = head + (large ? 8 : StoredStreamEvent.fieldsLength(event));
+        int length =
+                head + StoredStreamEvent.length(event) - StoredStreamEvent.headLength(StoredStreamEvent.flags(event));
         long offset = StoredStreamEvent.offset(event);
         long millis = StoredStreamEvent.idMillis(event);
         StreamEventChunk chunk = chunkFor(offset, millis, length, large);
@@ -62,10 +71,69 @@ final class RetainedDeadLetterEvents {
         if (large) {
             RawMemory.putLong(copy + head, chunks.copyOfLarge(StoredStreamEvent.pieces(event)));
         } else {
-            RawMemory.copy(StoredStreamEvent.fields(event), copy + head, length - head);
+            RawMemory.copy(StoredStreamEvent.body(event), copy + head, length - head);
         }
         chunk.added(copy);
         usage.accept(StoredStreamEvent.bytes(copy));
+        retainRun(copy);
+    }
+
+    private void retainRun(long event) {
+        if (StoredStreamEvent.isSealed(event)) {
+            ShardRunTable runs = room.space().runs;
+            runs.references.retain(SealedEventReference.run(event), SealedEventReference.contentLength(event));
+            runs.candidates.removedFrom(room);
+            isolatedBelow = Math.min(isolatedBelow, StoredStreamEvent.offset(event));
+        }
+    }
+
+    private void releaseRun(long event) {
+        if (StoredStreamEvent.isSealed(event)) {
+            room.space().runs.references.release(SealedEventReference.run(event));
+        }
+    }
+
+    /** The first sealed event whose run contains other events than dead letters; 0 if there is none. */
+    long firstNotIsolated() {
+        for (long offset = ceiling(isolatedBelow); offset >= 0; offset = ceiling(isolatedBelow)) {
+            long event = find(offset);
+            if (StoredStreamEvent.isSealed(event)
+                    && SealedEventReference.index(event) != SealedEventReference.ISOLATED) {
+                return event;
+            }
+            isolatedBelow = offset + 1;
+        }
+        return 0;
+    }
+
+    /** The consecutive events from an offset on that refer to a run. */
+    List<Long> sealedIn(RunId run, long from) {
+        List<Long> events = new ArrayList<>();
+        for (long offset = ceiling(from); offset >= 0; offset = ceiling(offset + 1)) {
+            long event = find(offset);
+            if (!StoredStreamEvent.isSealed(event)
+                    || !SealedEventReference.run(event).equals(run)) {
+                break;
+            }
+            events.add(event);
+        }
+        return events;
+    }
+
+    /**
+     * Makes sealed events refer to another run.
+     *
+     * @param isolated whether it contains only them
+     */
+    void moveTo(List<Long> events, RunId run, boolean isolated) {
+        for (long event : events) {
+            chunks.units.beforeChange(
+                    byOffset.floorEntry(StoredStreamEvent.offset(event)).getValue());
+            releaseRun(event);
+            SealedEventReference.moveTo(
+                    event, run, isolated ? SealedEventReference.ISOLATED : SealedEventReference.index(event));
+            retainRun(event);
+        }
     }
 
     private StreamEventChunk chunkFor(long offset, long millis, int length, boolean large) {
@@ -82,6 +150,9 @@ final class RetainedDeadLetterEvents {
         StreamEventChunk chunk = open(offset, millis, 0);
         chunk.restore(chunks.slab(), chunks.larges, item, itemEnd);
         usage.accept(chunk.bytes);
+        for (int at = 0; at < chunk.count(); at++) {
+            retainRun(chunk.event(at));
+        }
     }
 
     /** Adds an empty chunk, for a first event of this length. */
@@ -104,6 +175,7 @@ final class RetainedDeadLetterEvents {
         int place = chunk.ceiling(offset);
         long event = chunk.event(place);
         usage.accept(-StoredStreamEvent.bytes(event));
+        releaseRun(event);
         chunks.forget(chunk, event, null);
         chunk.remove(chunks.slab(), place);
     }
@@ -116,6 +188,9 @@ final class RetainedDeadLetterEvents {
 
     private void drop(StreamEventChunk chunk) {
         usage.accept(-chunk.bytes - StreamEventChunk.OVERHEAD_BYTES);
+        for (int at = 0; at < chunk.count(); at++) {
+            releaseRun(chunk.event(at));
+        }
         chunks.drop(chunk);
     }
 

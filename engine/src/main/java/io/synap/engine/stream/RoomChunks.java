@@ -4,7 +4,10 @@ import io.synap.engine.image.CopyOnWriteUnit;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The chunks of a {@link StreamRoom}, in the order of their offsets. Confined to its shard's lock. */
+/**
+ * The chunks of a {@link StreamRoom}, in the order of their offsets: first the sealed ones, which are decoded when they are used, then
+ * those in memory. Confined to its shard's lock.
+ */
 abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** The minimum capacity for chunks, which an empty room keeps. */
     private static final int CHUNKS_KEPT_MAX = 8;
@@ -13,27 +16,33 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     private int first;
     private int end;
 
+    /** Null if no chunk is sealed. */
+    @Nullable
+    RoomRuns runs;
+
+    int sealedChunks;
+
     /** The last chunk that starts at or before an offset; -1 if there is none. */
     int chunkOf(long offset) {
-        int low = first;
-        int high = end - 1;
-        if (low <= high && chunk(high - first).baseOffset <= offset) {
-            return high - first;
+        int low = sealedChunks;
+        int high = chunkCount() - 1;
+        if (low <= high && chunk(high).baseOffset <= offset) {
+            return high;
         }
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            if (chunk(middle - first).baseOffset <= offset) {
+            if (chunk(middle).baseOffset <= offset) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
             }
         }
-        return high - first;
+        return runs != null && high < sealedChunks ? runs.chunkOf(offset) : high;
     }
 
-    /** The last chunk whose first event's id is not above this one; -1 if there is none. */
+    /** The last chunk whose first event's id is not above this one; -1 if there is none. A sealed event counts even if it is removed. */
     int chunkOfId(long millis, long number) {
-        int low = 0;
+        int low = sealedChunks;
         int high = chunkCount() - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
@@ -43,17 +52,37 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
                 high = middle - 1;
             }
         }
-        return high;
+        return runs != null && high < sealedChunks
+                ? runs.lastChunk(event -> event.compareId(millis, number) <= 0)
+                : high;
+    }
+
+    /** The first chunk whose last event was not appended before this time; {@link #chunkCount} if there is none. */
+    int chunkOfTime(long time) {
+        int low = runs == null ? 0 : Math.max(0, runs.lastChunk(event -> event.time() < time));
+        int high = low + 1 < sealedChunks ? low + 1 : chunkCount();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (StoredStreamEvent.time(chunk(middle).lastEvent()) < time) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 
     /** The number of blocks that contain its events. */
     public int chunkCount() {
-        return end - first;
+        return sealedChunks + end - first;
     }
 
     /** A chunk by its index, oldest first. */
     StreamEventChunk chunk(int at) {
-        StreamEventChunk chunk = chunks[first + at];
+        if (at < sealedChunks && runs != null) {
+            return runs.chunk(at);
+        }
+        StreamEventChunk chunk = chunks[first + at - sealedChunks];
         if (chunk == null) {
             throw new IllegalStateException("a room has no chunk " + at);
         }
@@ -79,7 +108,9 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         chunks[end++] = chunk;
     }
 
-    void removeChunk(int at) {
+    /** Removes a chunk that is in memory. */
+    void removeChunk(int index) {
+        int at = index - sealedChunks;
         if (at == 0) {
             chunks[first++] = null;
         } else {

@@ -68,6 +68,11 @@ public class RoomConsumerGroups {
         return present;
     }
 
+    /** Whether an event is kept for the groups. */
+    boolean keepsEvents() {
+        return kept != null && !kept.isEmpty();
+    }
+
     /** The event that is kept for the groups; 0 if there is none. */
     long keptEvent(long offset) {
         return kept == null ? 0 : kept.find(offset);

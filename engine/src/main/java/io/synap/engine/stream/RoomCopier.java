@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
 
 /**
  * Turns a room into operations that create a copy of it, and executes them. They contain everything, because a shard is replayed
- * without the others. Confined to its shard's lock.
+ * without the others; only the content of runs is shared. Confined to its shard's lock.
  */
 public final class RoomCopier {
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -29,12 +29,13 @@ public final class RoomCopier {
         this.groups = groups;
     }
 
-    /** The logical size of a room with its events and groups, without the indexes of its events. */
+    /** The logical size of a room with its events and groups, without the indexes of its events and without sealed fields. */
     public static long bytes(StreamRoom room) {
         long bytes = StreamRoom.OVERHEAD_BYTES
                 + room.name().length
-                + room.bytes
-                + (long) StreamEventChunk.OVERHEAD_BYTES * room.chunkCount();
+                + room.unsealedBytes()
+                + room.outlineBytes()
+                + (long) StreamEventChunk.OVERHEAD_BYTES * (room.chunkCount() - room.sealedChunks);
         RoomConsumerGroups shared = room.groups;
         if (shared != null) {
             for (SharedConsumerGroup group : shared.all()) {
@@ -59,7 +60,13 @@ public final class RoomCopier {
             items.ensure(room.imageBytes());
             room.writeTo(items);
             sink.accept(operation(out.begin(OperationType.ROOM_LOAD, name), items));
-            for (int at = 0; at < room.chunkCount(); at++) {
+            RoomRuns runs = room.runs;
+            for (int at = 0; runs != null && at < runs.size(); at++) {
+                items.ensure(runs.get(at).imageBytes());
+                runs.get(at).writeTo(items);
+                endPart.run();
+            }
+            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
                 addChunk.accept(room.chunk(at));
             }
             RoomConsumerGroups shared = room.groups;
@@ -100,6 +107,8 @@ public final class RoomCopier {
             space.ready(room);
         } else if (EncodedOperation.type(item) == OperationType.CHUNK_ITEM) {
             restore.copiedChunk(room, item, sequence);
+        } else if (EncodedOperation.type(item) == OperationType.RUN_ITEM) {
+            restore.copiedRun(room, item, sequence);
         } else {
             int number = groups.nextNumber();
             groups.restoreGroup(room, item, number);

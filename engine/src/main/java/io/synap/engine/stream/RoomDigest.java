@@ -35,7 +35,14 @@ final class RoomDigest {
         for (long number : state) {
             digest = KeyHash.mix(digest, number);
         }
-        for (int at = sample.first(); at < room.chunkCount(); at += sample.step()) {
+        if (room.config.memoryBytes() != 0) {
+            digest = KeyHash.mix(digest, room.config.memoryBytes());
+        }
+        RoomRuns runs = room.runs;
+        for (int at = sample.first(); runs != null && at < runs.size(); at += sample.step()) {
+            digest = runs.get(at).digest(digest, sample);
+        }
+        for (int at = room.sealedChunks + sample.first(); at < room.chunkCount(); at += sample.step()) {
             digest = chunk(room.chunk(at), digest, cursor);
         }
         RoomConsumerGroups groups = room.groups;
@@ -62,6 +69,9 @@ final class RoomDigest {
         digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
         digest = KeyHash.mix(
                 digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.place(event) : 0);
+        if (StoredStreamEvent.isSealed(event)) {
+            return KeyHash.mix(digest, KeyHash.hash(StoredStreamEvent.body(event), SealedEventReference.BYTES, 0));
+        }
         cursor.of(event);
         while (cursor.next()) {
             digest = KeyHash.mix(digest, cursor.nameHash(0));

@@ -8,7 +8,8 @@ import io.synap.protocol.operation.OperationType;
 /**
  * Writes a room without its events to images and reads it. The value, all i64 except where noted: epoch, created,
  * eventsMax, bytesMax, ageMillisMax, compactedFrom, nextOffset, last id (two), greatest removed id (two), entriesAdded;
- * u8 compacted; i64 trimmedTo; u8 skips; i64 deadline, only if it has one. Stateless.
+ * u8 compacted; i64 trimmedTo; u8 skips; i64 deadline, only if it has one or memoryBytes follows; i64 memoryBytes, only
+ * if it is set. Stateless.
  *
  * <p>Images of earlier versions end before {@code trimmedTo}, or before {@code skips}. Without {@code trimmedTo},
  * everything before the oldest event counts as trimmed. A client that requests these events is told of a gap, even if
@@ -22,7 +23,7 @@ final class RoomImageCodec {
     private RoomImageCodec() {}
 
     static long bytes(StreamRoom room) {
-        return room.itemBytes(BYTES + Long.BYTES);
+        return room.itemBytes(BYTES + 2 * Long.BYTES);
     }
 
     static void write(StreamRoom room, ShardImageBuffer target) {
@@ -43,7 +44,9 @@ final class RoomImageCodec {
         RawMemory.putLong(at + 97, room.trimmedTo);
         RawMemory.putByte(at + 105, (byte) (room.skips ? 1 : 0));
         RawMemory.putLong(at + BYTES, room.expiresAt);
-        target.end(at + BYTES + (room.expiresAt == 0 ? 0 : Long.BYTES));
+        RawMemory.putLong(at + BYTES + 8, room.config.memoryBytes());
+        int optional = room.config.memoryBytes() != 0 ? 2 : room.expiresAt != 0 ? 1 : 0;
+        target.end(at + BYTES + (long) optional * Long.BYTES);
     }
 
     /** Reads a room's state from an item; returns its deadline, or 0. */
@@ -60,15 +63,18 @@ final class RoomImageCodec {
         room.removedMillis = item.getLong();
         room.removedNumber = item.getLong();
         room.entriesAdded = item.getLong();
-        room.config = config(eventsMax, bytesMax, ageMillisMax, item.getByte() != 0);
+        boolean compacted = item.getByte() != 0;
         room.trimmedTo = item.hasMore() ? item.getLong() : UNKNOWN;
         room.skips = item.hasMore() && item.getByte() != 0;
-        return item.hasMore() ? item.getLong() : 0;
+        long deadline = item.hasMore() ? item.getLong() : 0;
+        room.config = config(eventsMax, bytesMax, ageMillisMax, compacted, item.hasMore() ? item.getLong() : 0);
+        return deadline;
     }
 
     /** The settings; rooms without any share one object. */
-    static StreamRoom.Config config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted) {
-        StreamRoom.Config config = new StreamRoom.Config(eventsMax, bytesMax, ageMillisMax, compacted);
+    static StreamRoom.Config config(
+            long eventsMax, long bytesMax, long ageMillisMax, boolean compacted, long memoryBytes) {
+        StreamRoom.Config config = new StreamRoom.Config(eventsMax, bytesMax, ageMillisMax, compacted, memoryBytes);
         return config.equals(StreamRoom.Config.UNBOUNDED) ? StreamRoom.Config.UNBOUNDED : config;
     }
 }

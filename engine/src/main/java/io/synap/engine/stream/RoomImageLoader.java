@@ -50,6 +50,7 @@ final class RoomImageLoader {
             case OperationType.CHUNK_ITEM -> {
                 var _ = chunk(room, item);
             }
+            case OperationType.RUN_ITEM -> space.runs.add(run(room, item));
             case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, 0);
             default -> throw new IllegalStateException("image: an item has the unknown type " + type);
         }
@@ -61,6 +62,21 @@ final class RoomImageLoader {
         room.epoch = epoch == 0 ? room.epoch : epoch;
         room.keys = room.config.compacted() ? space.newKeyIndex() : null;
         space.tables().expireAt(room, deadline);
+    }
+
+    private SealedRun run(StreamRoom room, long item) {
+        return SealedRun.restore(
+                room, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+    }
+
+    /** Adds the next run to a copy, like {@link #copiedChunk}. */
+    void copiedRun(StreamRoom room, long item, long sequence) {
+        SealedRun run = run(room, item);
+        run.copied = true;
+        run.firstPlace = sequence << RoomOperationExecutor.PLACE_BITS;
+        run.lastPlace = run.firstPlace + run.layout.events() - 1;
+        space.runs.add(run);
+        retention.schedule(room);
     }
 
     /** Returns null for events that are kept for groups. */
@@ -87,6 +103,7 @@ final class RoomImageLoader {
                 }
             }
             var _ = restored(room, chunk, 0);
+            space.runs.candidates.changed(room);
             retention.schedule(room);
         }
     }
@@ -99,16 +116,17 @@ final class RoomImageLoader {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
             room.sortChunks();
+            long next = room.runs == null ? 0 : room.runs.sort();
             if (room.trimmedTo == RoomImageCodec.UNKNOWN) {
                 room.trimmedTo = room.firstOffset();
             }
-            long next = 0;
-            for (int at = 0; at < room.chunkCount(); at++) {
+            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
                 next = restored(room, room.chunk(at), next);
             }
             if (next > room.nextOffset) {
                 throw new IllegalStateException("image: a room has events after its end");
             }
+            space.runs.candidates.changed(room);
             retention.schedule(room);
         }
     }

@@ -12,6 +12,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Mode;
+import io.synap.protocol.operation.StreamOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /** Executes operations on rooms. Confined to its shard's lock. */
@@ -75,6 +76,7 @@ final class RoomOperationExecutor {
         var _ = retention.retain(room);
         retention.schedule(room);
         chunks.freeDropped();
+        space.runs.candidates.changed(room);
         outcome.applied(room.epoch);
     }
 
@@ -88,7 +90,8 @@ final class RoomOperationExecutor {
                 (given & 1) != 0 ? eventsMax : before.eventsMax(),
                 (given & 2) != 0 ? bytesMax : before.bytesMax(),
                 (given & 4) != 0 ? ageMillisMax : before.ageMillisMax(),
-                (given & 8) != 0 ? compacted : before.compacted());
+                (given & 8) != 0 ? compacted : before.compacted(),
+                (given & StreamOperationCodec.SETS_MEMORY_BYTES) != 0 ? body.getLong() : before.memoryBytes());
     }
 
     private @Nullable StreamRoom find(long operation) {
@@ -156,6 +159,7 @@ final class RoomOperationExecutor {
             retention.schedule(room);
         }
         chunks.freeDropped();
+        space.runs.candidates.changed(room);
         outcome.applied(room.epoch);
         space.ready(room);
     }
@@ -262,9 +266,8 @@ final class RoomOperationExecutor {
         long offset = room.nextOffset++;
         StreamEventChunk chunk = chunkFor(room, offset, length, large);
         long event = chunk.reserve(chunks.slab(), length, offset, nextId.millis);
-        RawMemory.putByte(event + 6, (byte) flags);
         RawMemory.putByte(event + 7, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
-        putWide(event, flags, place, now);
+        StoredStreamEvent.putHead(event, flags, nextId.number, now, place);
         if (large) {
             long pieces = chunks.larges.create(fieldsLength);
             LargeValueAllocator.write(pieces, 0, fieldsLength, fields);
@@ -289,7 +292,7 @@ final class RoomOperationExecutor {
 
     private StreamEventChunk chunkFor(StreamRoom room, long offset, int length, boolean large) {
         int last = room.chunkCount() - 1;
-        if (last >= 0) {
+        if (last >= room.sealedChunks) {
             StreamEventChunk chunk = room.chunk(last);
             if (!large && chunk.canHold(length, offset, nextId.millis)) {
                 units.beforeChange(chunk);
@@ -313,24 +316,6 @@ final class RoomOperationExecutor {
             };
         }
         return flags;
-    }
-
-    private void putWide(long event, int flags, long place, long now) {
-        long at = event + StoredStreamEvent.HEADER_BYTES;
-        if ((flags & StoredStreamEvent.WIDE_NUMBER) != 0) {
-            RawMemory.putInt(event + 12, 0);
-            RawMemory.putLong(at, nextId.number);
-            at += 8;
-        } else {
-            RawMemory.putInt(event + 12, (int) nextId.number);
-        }
-        if ((flags & StoredStreamEvent.OWN_TIME) != 0) {
-            RawMemory.putLong(at, now);
-            at += 8;
-        }
-        if ((flags & StoredStreamEvent.CAUSAL) != 0) {
-            RawMemory.putLong(at, place);
-        }
     }
 
     /** Removes the earlier event with the same key, because the room is compacted. */
@@ -365,11 +350,10 @@ final class RoomOperationExecutor {
         body.of(operation);
         long removed = 0;
         for (int left = body.getInt(); left > 0; left--) {
-            long millis = body.getLong();
-            long number = body.getLong();
-            long offset = room.ceilingOfId(millis, number);
-            boolean found = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
-            outcome.item(found ? null : ErrorCode.EVENT_NOT_FOUND, found ? offset : -1);
+            long event = room.eventWithId(body.getLong(), body.getLong());
+            boolean found = event != 0;
+            long offset = found ? StoredStreamEvent.offset(event) : -1;
+            outcome.item(found ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (found) {
                 removeEvent(room, offset);
                 removed++;

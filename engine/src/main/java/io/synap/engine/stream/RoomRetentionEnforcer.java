@@ -72,7 +72,8 @@ final class RoomRetentionEnforcer {
      */
     long freedBy(StreamRoom room, int added, long addedBytes) {
         RoomConsumerGroups groups = room.groups;
-        if (groups != null && groups.nextProtectedDead(0) >= 0) {
+        // Removing sealed events frees almost no memory.
+        if (room.runs != null || (groups != null && groups.nextProtectedDead(0) >= 0)) {
             return 0;
         }
         StreamRoom.Config config = room.config;
@@ -117,6 +118,11 @@ final class RoomRetentionEnforcer {
     private long trim(StreamRoom room, long spared) {
         long removed = 0;
         while (room.chunkCount() > 0) {
+            int whole = room.runs == null ? 0 : trimRun(room, room.runs, spared, removed);
+            if (whole > 0) {
+                removed += whole;
+                continue;
+            }
             StreamEventChunk chunk = room.chunk(0);
             int due = due(room, chunk);
             if (limit > 0) {
@@ -141,6 +147,36 @@ final class RoomRetentionEnforcer {
             space.dropChunk(room, 0);
         }
         return removed;
+    }
+
+    /** Removes the first run if all of its events are due, without decoding them; returns how many events were removed. */
+    private int trimRun(StreamRoom room, RoomRuns runs, long spared, long removed) {
+        SealedRun run = runs.get(0);
+        if (limit > 0 && limit - removed < run.count) {
+            return 0;
+        }
+        boolean due = switch (by) {
+            case NOTHING -> false;
+            case LENGTH -> room.length - bound >= run.count;
+            case BYTES -> room.bytes - bound >= run.bytes;
+            case ID, OFFSET, TIME -> {
+                StreamEventChunk last = runs.chunk(run.chunkCount - 1);
+                yield due(room, last) == last.count();
+            }
+        };
+        if (!due) {
+            return 0;
+        }
+        long last = runs.chunk(run.chunkCount - 1).lastEvent();
+        RoomConsumerGroups groups = room.groups;
+        long dead = own && groups != null ? groups.nextProtectedDead(run.baseOffset(0)) : -1;
+        long offset = StoredStreamEvent.offset(last);
+        if (offset >= spared || (dead >= 0 && dead <= offset)) {
+            return 0;
+        }
+        trimmed(room, last);
+        space.runs.remove(run);
+        return run.count;
     }
 
     /** Keeps the dead letters of groups that protect their events, before the first events of a chunk are removed. */

@@ -21,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,9 @@ public final class ShardStreamStore implements DataTypeStore {
     private final ConsumerGroupStore groups;
     private final RoomImageLoader restore;
     private final RoomCopier copies;
+    final ShardRunTable runs;
+    private final RoomSealExecutor seals;
+    private final ShardHistory history;
     private final ArrayDeque<CompactionKeyIndex> freedKeys = new ArrayDeque<>();
     /** Changed only under the lock. */
     private final AtomicLong usedBytes = new AtomicLong();
@@ -55,7 +59,8 @@ public final class ShardStreamStore implements DataTypeStore {
     private final OperationBodyReader body = new OperationBodyReader();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
-    public ShardStreamStore(Parts parts) {
+    /** @param time the time of the shard's last operation */
+    public ShardStreamStore(Parts parts, LongSupplier time) {
         this.readiness = parts.readiness();
         this.hashSeed = parts.hashSeed();
         this.tables = new ShardRoomIndex(hashSeed, parts.units());
@@ -64,6 +69,9 @@ public final class ShardStreamStore implements DataTypeStore {
         this.causes = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
         this.chunks = new StreamChunkAllocator(parts.pool(), parts.units(), chunkNumbers, causes);
         this.larges = chunks.larges;
+        this.runs = new ShardRunTable(this, chunks, parts.pool());
+        this.seals = new RoomSealExecutor(this, chunks, runs);
+        this.history = new ShardHistory(this, runs, time);
         this.retention = new RoomRetentionEnforcer(this, chunks, nodes);
         this.writer = new RoomOperationExecutor(this, chunks, retention, causes);
         this.groups = new ConsumerGroupStore(parts, this, this::use);
@@ -78,6 +86,11 @@ public final class ShardStreamStore implements DataTypeStore {
 
     public ShardRoomIndex tables() {
         return tables;
+    }
+
+    /** The sealed events. */
+    public ShardHistory history() {
+        return history;
     }
 
     CopyOnWriteUnitRegistry units() {
@@ -133,18 +146,20 @@ public final class ShardStreamStore implements DataTypeStore {
      *
      * @param after the position to continue from: 0, or the result of the last call
      * @return the position for the next call, or -1 if there are no more events now
+     * @throws io.synap.protocol.tiering.RunCacheMissException if fields must be loaded before the first event can be passed
      */
     public long correlated(long id, int length, long after, int most, RoomEventSink sink) {
-        return causes.correlated(id, length, after, most, sink);
+        return causes.find(StreamEventFieldFormat.CORRELATION_ID, id, length, after, most, runs, sink);
     }
 
     /** Like {@link #correlated}, for events with this causation_id. */
     public long caused(long id, int length, long after, int most, RoomEventSink sink) {
-        return causes.caused(id, length, after, most, sink);
+        return causes.find(StreamEventFieldFormat.CAUSATION_ID, id, length, after, most, runs, sink);
     }
 
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
+        runs.now = now;
         switch (EncodedOperation.type(operation)) {
             case OperationType.ROOM_CONFIGURE -> writer.configure(operation, sequence, now, outcome);
             case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> writer.delete(operation, outcome);
@@ -156,6 +171,7 @@ public final class ShardStreamStore implements DataTypeStore {
             case OperationType.ROOM_TRIM -> writer.trim(operation, outcome);
             case OperationType.ROOM_REMOVE -> writer.remove(operation, outcome);
             case OperationType.ROOM_SET_ID -> writer.setId(operation, outcome);
+            case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> seals.execute(operation, outcome);
             default -> groups.execute(operation, sequence, now, outcome, sink);
         }
     }
@@ -203,6 +219,7 @@ public final class ShardStreamStore implements DataTypeStore {
                 find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)) == null
                         ? StreamRoom.OVERHEAD_BYTES + (long) EncodedOperation.keyLength(operation)
                         : 0;
+            case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> 0;
             default -> groups.growth(operation);
         };
     }
@@ -242,6 +259,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     @Override
     public long advance(long most, long sequence, long now) {
+        runs.now = now;
         long done = retention.advance(most, now);
         return done + groups.advance(most - done, now);
     }
@@ -291,6 +309,10 @@ public final class ShardStreamStore implements DataTypeStore {
         chunks.units.remove(room);
         groups.roomRemoved(room);
         tables.remove(room);
+        runs.candidates.remove(room);
+        while (room.runs != null) {
+            runs.remove(room.runs.get(0));
+        }
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);
         }
@@ -307,6 +329,10 @@ public final class ShardStreamStore implements DataTypeStore {
     /** Removes a chunk with all its events from a room. */
     void dropChunk(StreamRoom room, int at) {
         StreamEventChunk chunk = room.chunk(at);
+        if (chunk.run != null) {
+            runs.removeEvents(chunk, 0, chunk.count());
+            return;
+        }
         room.removeChunk(at);
         room.length -= chunk.count();
         room.bytes -= chunk.bytes;
@@ -317,6 +343,10 @@ public final class ShardStreamStore implements DataTypeStore {
     /** Removes this many events from the start of a room's first chunk, which has more. */
     void removeFirst(StreamRoom room, int count) {
         StreamEventChunk chunk = room.chunk(0);
+        if (chunk.run != null) {
+            runs.removeEvents(chunk, 0, count);
+            return;
+        }
         chunks.units.beforeChange(chunk);
         for (int i = 0; i < count; i++) {
             take(room, chunk, 0);
@@ -326,7 +356,9 @@ public final class ShardStreamStore implements DataTypeStore {
     /** Removes one event. */
     void removeAt(StreamRoom room, int at, long offset) {
         StreamEventChunk chunk = room.chunk(at);
-        if (chunk.count() == 1) {
+        if (chunk.run != null) {
+            runs.removeEvents(chunk, chunk.ceiling(offset), 1);
+        } else if (chunk.count() == 1) {
             dropChunk(room, at);
         } else {
             chunks.units.beforeChange(chunk);
@@ -357,7 +389,7 @@ public final class ShardStreamStore implements DataTypeStore {
         CompactionKeyIndex before = room.keys;
         if (before != null) {
             freedKeys.add(before);
-            for (int at = 0; at < room.chunkCount(); at++) {
+            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
                 StreamEventChunk chunk = room.chunk(at);
                 use(-chunk.usedBytes());
                 chunk.keyed = 0;
@@ -402,6 +434,7 @@ public final class ShardStreamStore implements DataTypeStore {
             freedKeys.remove();
         }
         boolean more = groups.reclaimMemory();
+        more |= runs.reclaimMemory();
         return chunks.reclaimMemory() || more || !freedKeys.isEmpty();
     }
 
@@ -421,6 +454,7 @@ public final class ShardStreamStore implements DataTypeStore {
         retention.forget();
         freedKeys.clear();
         groups.reset();
+        runs.reset();
         chunks.reset(nodes);
         usedBytes.setOpaque(0);
         roomCount.setOpaque(0);

@@ -18,10 +18,12 @@ import io.synap.protocol.memory.RawMemory;
  *     i64  number of the id, with WIDE_NUMBER
  *     i64  time of the append, with OWN_TIME; else it is the same as the milliseconds of the id
  *     i64  position in the order of the shard's appends, with CAUSAL
- *     the fields, or with LARGE the i64 address of the large value that contains them
+ *     the fields, or with LARGE the i64 address of the large value that contains them,
+ *     or with SEALED a {@link SealedEventReference}
  * </pre>
  *
- * The fields are read with a {@link StreamEventFieldCursor}.
+ * The fields are read with a {@link StreamEventFieldCursor}. A sealed event is an outline without fields, see
+ * {@link StreamRoom#withFields}.
  */
 public final class StoredStreamEvent {
     static final int HEADER_BYTES = 16;
@@ -35,6 +37,8 @@ public final class StoredStreamEvent {
     static final int CAUSAL = 1 << 3;
     /** It has a key. */
     static final int KEYED = 1 << 4;
+    /** Its fields are in a run. LARGE then only says how its size is counted. */
+    static final int SEALED = 1 << 5;
 
     static final int FIELDS_COUNTED_MAX = 254;
 
@@ -66,7 +70,10 @@ public final class StoredStreamEvent {
 
     /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
-        return isLarge(event) ? LargeValueAllocator.length(pieces(event)) : length(event) - headLength(flags(event));
+        if (!has(event, LARGE | SEALED)) {
+            return length(event) - headLength(flags(event));
+        }
+        return isSealed(event) ? SealedEventReference.length(event) : LargeValueAllocator.length(pieces(event));
     }
 
     /** The number of fields. */
@@ -85,7 +92,12 @@ public final class StoredStreamEvent {
 
     /** Whether its fields are stored in pieces, see {@link ShardStreamStore#retainLarge}. */
     public static boolean isLarge(long event) {
-        return has(event, LARGE);
+        return (flags(event) & (LARGE | SEALED)) == LARGE;
+    }
+
+    /** Whether it is an outline: reading its fields or their number throws an {@link IllegalStateException}. */
+    public static boolean isSealed(long event) {
+        return has(event, SEALED);
     }
 
     /** Copies the fields of an event that is not large. */
@@ -95,6 +107,14 @@ public final class StoredStreamEvent {
 
     /** The address of its fields; only if it is not large. */
     static long fields(long event) {
+        if (isSealed(event)) {
+            throw new IllegalStateException("the fields of the sealed event " + offset(event) + " were not loaded");
+        }
+        return body(event);
+    }
+
+    /** The address after its head. */
+    static long body(long event) {
         return event + headLength(flags(event));
     }
 
@@ -105,11 +125,31 @@ public final class StoredStreamEvent {
 
     /** Its position in the order of all appends in the shard; only for events with CAUSAL. */
     static long place(long event) {
-        return RawMemory.getLong(fields(event) - 8);
+        return RawMemory.getLong(body(event) - 8);
     }
 
     static void setPlace(long event, long place) {
-        RawMemory.putLong(fields(event) - 8, place);
+        RawMemory.putLong(body(event) - 8, place);
+    }
+
+    /** Writes the flags, and those of the other values that they ask for. */
+    static void putHead(long event, int flags, long number, long time, long place) {
+        RawMemory.putByte(event + 6, (byte) flags);
+        long at = event + HEADER_BYTES;
+        if ((flags & WIDE_NUMBER) != 0) {
+            RawMemory.putInt(event + 12, 0);
+            RawMemory.putLong(at, number);
+            at += 8;
+        } else {
+            RawMemory.putInt(event + 12, (int) number);
+        }
+        if ((flags & OWN_TIME) != 0) {
+            RawMemory.putLong(at, time);
+            at += 8;
+        }
+        if ((flags & CAUSAL) != 0) {
+            RawMemory.putLong(at, place);
+        }
     }
 
     static int length(long event) {
@@ -145,10 +185,14 @@ public final class StoredStreamEvent {
         return HEADER_BYTES_MAX + StreamEventChunk.SLOT_BYTES + fields;
     }
 
-    /** Its logical size, which is the same on every copy. */
+    /** Its logical size, which is the same on every copy, and the same after it is sealed. */
     static long bytes(long event) {
-        long bytes = length(event) + (long) StreamEventChunk.SLOT_BYTES;
-        return isLarge(event) ? bytes + LargeValueAllocator.bytes(LargeValueAllocator.length(pieces(event))) : bytes;
+        if (!has(event, LARGE | SEALED)) {
+            return length(event) + (long) StreamEventChunk.SLOT_BYTES;
+        }
+        int length = fieldsLength(event);
+        long fields = has(event, LARGE) ? 8 + LargeValueAllocator.bytes(length) : length;
+        return headLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
     }
 
     /** The event has moved to another position in the block. */
@@ -156,7 +200,7 @@ public final class StoredStreamEvent {
         RawMemory.putShort(event, (short) (event - block));
     }
 
-    private static long block(long event) {
+    static long block(long event) {
         return event - RawMemory.getUnsignedShort(event);
     }
 }

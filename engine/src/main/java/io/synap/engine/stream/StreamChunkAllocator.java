@@ -94,6 +94,11 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
         }
     }
 
+    /** Frees about this many chunks and events at once. */
+    void freeDropped(int chunkCount, int events) {
+        var _ = freeDropped(chunkCount * STEPS_PER_CHUNK + events);
+    }
+
     /** Frees chunks in this many steps; returns true if more can be freed. */
     private boolean freeDropped(int steps) {
         int left = steps;

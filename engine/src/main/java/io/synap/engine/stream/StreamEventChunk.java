@@ -7,6 +7,7 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Several hundred consecutive events of a room in one block. Confined to its shard's lock.
@@ -31,7 +32,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** The maximum number of events in a chunk, including removed ones. */
     static final int EVENTS_MAX = 512;
 
-    private static final int HEADER_BYTES = 24;
+    static final int HEADER_BYTES = 24;
     private static final int BLOCK_BYTES_MIN = 192;
     private static final int BLOCK_BYTES_MAX = 32_736;
     private static final int FILLED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
@@ -70,6 +71,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     boolean entangled;
     /** Whether it no longer belongs to its room. */
     boolean dropped;
+    /** The run that it was decoded from, see {@link DecodedChunkCache}; null if it is a part of the state. */
+    @Nullable
+    SealedRun run;
 
     StreamEventChunk(StreamRoom room, long baseOffset, boolean kept) {
         this.room = room;

@@ -5,8 +5,8 @@ import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
-import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.operation.EpochSequenceNumbers;
+import io.synap.protocol.tiering.RunCacheMissException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Offsets count up from 0 and are never reused. Ids are two unsigned numbers, milliseconds and a sequence number,
  * and rise with the offsets. Removed events leave gaps, which all methods skip. Reading is done in slices: each call is
  * limited and returns where to continue. Events that are removed in between are skipped too.
+ *
+ * <p>Methods that return a single event return an outline if it is sealed, see {@link #withFields}. Its address is valid while at most
+ * seven other sealed chunks of the shard are used.
  */
 public final class StreamRoom extends RoomChunks implements NameTableEntry {
     /** The logical size of a room without its name and events. */
@@ -28,9 +31,14 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
      * @param bytesMax the maximum size of the events in bytes
      * @param ageMillisMax how long events are kept
      * @param compacted whether an event replaces earlier ones with the same key, for events after this was switched on
+     * @param memoryBytes the size of the events above which the oldest ones are sealed, see {@link ShardHistory}
      */
-    public record Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted) {
+    public record Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted, long memoryBytes) {
         public static final Config UNBOUNDED = new Config(0, 0, 0, false);
+
+        public Config(long eventsMax, long bytesMax, long ageMillisMax, boolean compacted) {
+            this(eventsMax, bytesMax, ageMillisMax, compacted, 0);
+        }
 
         boolean isBounded() {
             return (eventsMax | bytesMax | ageMillisMax) != 0;
@@ -147,6 +155,9 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
 
     /** The offset of the oldest event; {@link #nextOffset} if there is none. */
     public long firstOffset() {
+        if (runs != null) {
+            return runs.firstOffset();
+        }
         return chunkCount() == 0 ? nextOffset : StoredStreamEvent.offset(chunk(0).firstEvent());
     }
 
@@ -172,10 +183,13 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         }
         int at = chunkOf(offset);
         int before = chunk(at).ceiling(offset);
+        if (runs != null && at < sealedChunks) {
+            return length - runs.lengthBefore(at) - before;
+        }
         // Groups are usually near one of the ends.
-        boolean isEarly = at < chunkCount() / 2;
-        long others = 0;
-        for (int other = isEarly ? 0 : at + 1; other < (isEarly ? at : chunkCount()); other++) {
+        boolean isEarly = at - sealedChunks < chunkCount() - at;
+        long others = isEarly ? sealedLength() : 0;
+        for (int other = isEarly ? sealedChunks : at + 1; other < (isEarly ? at : chunkCount()); other++) {
             others += chunk(other).count();
         }
         return isEarly ? length - others - before : others + chunk(at).count() - before;
@@ -212,6 +226,26 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     /** The size of the events, as retention counts it. */
     public long bytes() {
         return bytes;
+    }
+
+    /** The number of sealed events. */
+    public long sealedLength() {
+        return runs == null ? 0 : runs.length;
+    }
+
+    /** The part of {@link #bytes} that is sealed. */
+    public long sealedBytes() {
+        return runs == null ? 0 : runs.bytes;
+    }
+
+    /** The part of {@link #bytes} that is in memory. */
+    public long unsealedBytes() {
+        return bytes - sealedBytes();
+    }
+
+    /** The logical bytes that the sealed events take in memory. */
+    public long outlineBytes() {
+        return runs == null ? 0 : runs.usedBytes;
     }
 
     /** The milliseconds of the highest id ever used; 0-0 if there was none. */
@@ -259,6 +293,13 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
             return 0;
         }
         return chunk(at).find(offset);
+    }
+
+    /** The event with this id; 0 if there is none. */
+    long eventWithId(long millis, long number) {
+        long offset = ceilingOfId(millis, number);
+        long event = offset < 0 ? 0 : event(offset);
+        return event != 0 && StoredStreamEvent.compareId(event, millis, number) == 0 ? event : 0;
     }
 
     /** The lowest offset of an event that is not below this one; -1 if there is none. */
@@ -317,83 +358,43 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
 
     /** The offset of the first event that was appended at this time or later; -1 if there is none. */
     public long ceilingOfTime(long time) {
-        int low = 0;
-        int high = chunkCount();
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (StoredStreamEvent.time(chunk(middle).lastEvent()) < time) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        if (low == chunkCount()) {
+        int at = chunkOfTime(time);
+        if (at == chunkCount()) {
             return -1;
         }
-        StreamEventChunk chunk = chunk(low);
+        StreamEventChunk chunk = chunk(at);
         return StoredStreamEvent.offset(chunk.event(chunk.ceilingOfTime(time)));
     }
 
     /**
-     * Passes events to the sink in order, from one offset to another, both inclusive. It stops after {@code most}
-     * events, or when their size reaches {@code bytesMost}.
+     * The event with its fields; 0 for 0. If it was an outline, the result is valid until the fields of another sealed event of the shard
+     * are read.
+     *
+     * @throws RunCacheMissException if its fields must be loaded first
+     */
+    public long withFields(long event) {
+        return RoomSliceReader.withFields(this, event);
+    }
+
+    /**
+     * Passes events with their fields to the sink in order, from one offset to another, both inclusive. It stops after {@code most}
+     * events, when their size reaches {@code bytesMost}, or before a sealed event whose fields are not in the cache.
      *
      * @return the offset to continue from, or -1 if there are no more events up to the current end
+     * @throws RunCacheMissException if the fields of the first event must be loaded
      */
     public long read(long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        int left = most;
-        long bytesLeft = bytesMost;
-        for (int at = Math.max(0, chunkOf(from)); at < chunkCount(); at++) {
-            StreamEventChunk chunk = chunk(at);
-            int count = chunk.count();
-            for (int place = chunk.ceiling(from); place < count; place++) {
-                long event = chunk.event(place);
-                long offset = StoredStreamEvent.offset(event);
-                if (offset > to) {
-                    return -1;
-                }
-                if (left == 0 || bytesLeft <= 0) {
-                    return offset;
-                }
-                left--;
-                bytesLeft -= readBytes(event);
-                sink.value(event);
-            }
-        }
-        return -1;
+        return RoomSliceReader.read(this, from, to, most, bytesMost, true, sink);
     }
 
     /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
     public long readBack(long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        int left = most;
-        long bytesLeft = bytesMost;
-        for (int at = chunkOf(from); at >= 0; at--) {
-            StreamEventChunk chunk = chunk(at);
-            int place = chunk.ceiling(from);
-            if (place == chunk.count() || StoredStreamEvent.offset(chunk.event(place)) > from) {
-                place--;
-            }
-            for (; place >= 0; place--) {
-                long event = chunk.event(place);
-                long offset = StoredStreamEvent.offset(event);
-                if (offset < to) {
-                    return -1;
-                }
-                if (left == 0 || bytesLeft <= 0) {
-                    return offset;
-                }
-                left--;
-                bytesLeft -= readBytes(event);
-                sink.value(event);
-            }
-        }
-        return -1;
+        return RoomSliceReader.readBack(this, from, to, most, bytesMost, true, sink);
     }
 
-    private static long readBytes(long event) {
-        return StoredStreamEvent.isLarge(event)
-                ? LargeValueAllocator.length(StoredStreamEvent.pieces(event))
-                : StoredStreamEvent.length(event);
+    /** Like {@link #read}, but sealed events are passed as outlines, so it never misses. */
+    public long readOutlines(long from, long to, int most, long bytesMost, OperationResultSink sink) {
+        return RoomSliceReader.read(this, from, to, most, bytesMost, false, sink);
     }
 
     private long lastOffsetBefore(int chunk) {

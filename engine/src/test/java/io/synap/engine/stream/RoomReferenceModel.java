@@ -109,6 +109,8 @@ final class RoomReferenceModel {
                     remove(remove, Objects.requireNonNull(room));
                 }
             }
+            case StreamOperation.Seal _ -> throw new IllegalArgumentException("the model seals nothing");
+            case StreamOperation.Reseal _ -> throw new IllegalArgumentException("the model seals nothing");
             case SetId set -> {
                 if (exists(room)) {
                     setId(set, Objects.requireNonNull(room));

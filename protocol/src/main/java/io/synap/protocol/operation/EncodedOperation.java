@@ -45,7 +45,11 @@ public final class EncodedOperation {
 
     /** The feature level that a reader of the operation must understand. */
     public static int level(long operation) {
-        return database(operation) != 0 ? 2 : OperationType.level(type(operation));
+        byte type = type(operation);
+        if (type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation)) {
+            return OperationType.HISTORY_LEVEL;
+        }
+        return Math.max(database(operation) != 0 ? 2 : 1, OperationType.level(type));
     }
 
     public static int database(long operation) {

@@ -97,7 +97,7 @@ public final class OperationType {
     /** Create the copy of a room, without its events and groups. The body is a {@link #ROOM_ITEM}, as in an image. */
     public static final byte ROOM_LOAD = 41;
 
-    /** Add to the copy of a room, in the same record. The body is a chunk, or a shared group with its entries, as in an image. */
+    /** Add to the copy of a room, in the same record. The body is a chunk, a run, or a shared group with its entries, as in an image. */
     public static final byte ROOM_LOAD_PART = 42;
 
     /**
@@ -108,6 +108,12 @@ public final class OperationType {
 
     /** Tells readers of the log that a room has left this name by the {@link #ROOM_MOVE} before it. It only takes a sequence. */
     public static final byte ROOM_LEFT = 44;
+
+    /** Turn a room's oldest chunks that are in memory into a run. */
+    public static final byte ROOM_SEAL = 45;
+
+    /** Replace a run by one without the fields of removed events. */
+    public static final byte ROOM_RESEAL = 46;
 
     /** The first of the operations on shared groups, see {@link SharedGroupOperation}. */
     public static final byte SHARED_FIRST = 48;
@@ -162,6 +168,8 @@ public final class OperationType {
     public static final byte ROOM_ITEM = 96;
     /** A chunk of a room's events. */
     public static final byte CHUNK_ITEM = 97;
+    /** The outline of a run of sealed events. */
+    public static final byte RUN_ITEM = 98;
     /** A shared group: its description, consumers and progress. */
     public static final byte SHARED_IMAGE = 104;
     /** Events that are pending in a shared group. */
@@ -190,6 +198,9 @@ public final class OperationType {
     /** A part of a large collection. */
     public static final byte TREE_ITEM = 125;
 
+    /** The feature level of sealed events. */
+    static final int HISTORY_LEVEL = 7;
+
     private OperationType() {}
 
     /** Whether it belongs to the move of a shard: an operation or an item of an image. */
@@ -207,7 +218,10 @@ public final class OperationType {
         boolean second = type == COLLECTION
                 || (type > QUEUE_REMOVE && type < STREAM_FIRST)
                 || (type > ROOM_SET_ID && type < SHARED_FIRST);
-        return second ? 2 : 1;
+        if (!second) {
+            return 1;
+        }
+        return type >= ROOM_SEAL ? HISTORY_LEVEL : 2;
     }
 
     /** Whether it is an operation on keys. */

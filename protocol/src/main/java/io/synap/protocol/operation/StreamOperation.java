@@ -1,5 +1,6 @@
 package io.synap.protocol.operation;
 
+import io.synap.protocol.tiering.RunId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -7,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * A change of event-stream rooms. The operation's key is the room's name; the bodies are:
  *
  * <pre>
- * ROOM_CONFIGURE  u8 mode (Mode), u8 which settings are set (bits 0 to 3),
- *                 i64 eventsMax, i64 bytesMax, i64 ageMillisMax, u8 compacted; 0 for those not set
+ * ROOM_CONFIGURE  u8 mode (Mode), u8 which settings are set (bits 0 to 4),
+ *                 i64 eventsMax, i64 bytesMax, i64 ageMillisMax, u8 compacted; 0 for those not set;
+ *                 i64 memoryBytes, only with bit 4
  * ROOM_DELETE     nothing
  * ROOM_APPEND     u8 whether a missing room is created, trim, i32 number of events, events:
  *                 u8 id (EventId.Kind); EXPLICIT: i64 millis, i64 number; PARTIAL and CLOCK: i64 millis;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * ROOM_REMOVE     i32 number of ids, ids: i64 millis, i64 number
  * ROOM_SET_ID     i64 millis, i64 number, i64 entriesAdded (-1: unchanged), i64 and i64 the greatest removed
  *                 id (0-0: unchanged)
+ * ROOM_SEAL       i64 epoch, i64 firstOffset, i64 lastOffset, run
+ * ROOM_RESEAL     i64 epoch, i64 firstOffset, run: the source, run
+ * run             i64 high, i64 low
  * trim            u8 by (Trim.By; nothing follows NOTHING), u8 approximate, i64 bound, i64 number of the
  *                 bound if it is an id, i64 maximum number of events to remove (0: no limit)
  * </pre>
@@ -58,7 +63,16 @@ public sealed interface StreamOperation extends Operation {
             @Nullable Long eventsMax,
             @Nullable Long bytesMax,
             @Nullable Long ageMillisMax,
-            @Nullable Boolean compacted) {}
+            @Nullable Boolean compacted,
+            @Nullable Long memoryBytes) {
+        public Settings(
+                @Nullable Long eventsMax,
+                @Nullable Long bytesMax,
+                @Nullable Long ageMillisMax,
+                @Nullable Boolean compacted) {
+            this(eventsMax, bytesMax, ageMillisMax, compacted, null);
+        }
+    }
 
     /** A requested event id: two unsigned numbers. */
     record EventId(Kind kind, long millis, long number) {
@@ -167,4 +181,20 @@ public sealed interface StreamOperation extends Operation {
     /** Sets the last id. An entriesAdded of -1 and a greatest removed id of 0-0 keep the current values. */
     record SetId(Bytes room, long millis, long number, long entriesAdded, long removedMillis, long removedNumber)
             implements StreamOperation {}
+
+    /**
+     * Turns the oldest chunks in memory into a run. It changes nothing if the room has another epoch or is compacted. The last chunk is
+     * never sealed.
+     *
+     * @param firstOffset where the first chunk in memory must start, so that a repeated operation changes nothing
+     * @param lastOffset no later event is sealed
+     */
+    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, RunId run) implements StreamOperation {}
+
+    /**
+     * Replaces a run by one without the fields of removed events. It changes nothing if the room does not refer to the source.
+     *
+     * @param firstOffset the first event of the source that the room or a dead letter refers to
+     */
+    record Reseal(Bytes room, long epoch, long firstOffset, RunId source, RunId run) implements StreamOperation {}
 }

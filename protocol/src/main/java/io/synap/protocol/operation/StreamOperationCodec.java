@@ -8,10 +8,13 @@ import io.synap.protocol.operation.StreamOperation.Field;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Remove;
+import io.synap.protocol.operation.StreamOperation.Reseal;
+import io.synap.protocol.operation.StreamOperation.Seal;
 import io.synap.protocol.operation.StreamOperation.SetId;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.operation.StreamOperation.TrimRoom;
+import io.synap.protocol.tiering.RunId;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link OperationCodec} for rooms. */
 public final class StreamOperationCodec {
+    /** The bit of ROOM_CONFIGURE which says that memoryBytes follows. */
+    public static final int SETS_MEMORY_BYTES = 16;
 
     private StreamOperationCodec() {}
 
@@ -61,6 +66,20 @@ public final class StreamOperationCodec {
                         .putLong(set.removedMillis())
                         .putLong(set.removedNumber())
                         .putByte(1);
+            case Seal seal -> {
+                writer.begin(OperationType.ROOM_SEAL, seal.room())
+                        .putLong(seal.epoch())
+                        .putLong(seal.firstOffset())
+                        .putLong(seal.lastOffset());
+                writeRun(seal.run(), writer);
+            }
+            case Reseal reseal -> {
+                writer.begin(OperationType.ROOM_RESEAL, reseal.room())
+                        .putLong(reseal.epoch())
+                        .putLong(reseal.firstOffset());
+                writeRun(reseal.source(), writer);
+                writeRun(reseal.run(), writer);
+            }
         }
         return writer.end();
     }
@@ -70,7 +89,8 @@ public final class StreamOperationCodec {
         int given = (settings.eventsMax() == null ? 0 : 1)
                 | (settings.bytesMax() == null ? 0 : 2)
                 | (settings.ageMillisMax() == null ? 0 : 4)
-                | (settings.compacted() == null ? 0 : 8);
+                | (settings.compacted() == null ? 0 : 8)
+                | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES);
         writer.begin(OperationType.ROOM_CONFIGURE, configure.room())
                 .putByte(configure.mode().code())
                 .putByte(given)
@@ -78,6 +98,23 @@ public final class StreamOperationCodec {
                 .putLong(orZero(settings.bytesMax()))
                 .putLong(orZero(settings.ageMillisMax()))
                 .putByte(Boolean.TRUE.equals(settings.compacted()) ? 1 : 0);
+        if (settings.memoryBytes() != null) {
+            writer.putLong(settings.memoryBytes());
+        }
+    }
+
+    /** Whether a ROOM_CONFIGURE has the setting memoryBytes. */
+    static boolean setsMemoryBytes(long operation) {
+        return (RawMemory.getByte(EncodedOperation.value(operation) + 1) & SETS_MEMORY_BYTES) != 0;
+    }
+
+    private static void writeRun(RunId run, OperationWriter writer) {
+        writer.putLong(run.high()).putLong(run.low());
+    }
+
+    /** Reads the name of a run. */
+    public static RunId readRun(OperationBodyReader body) {
+        return new RunId(body.getLong(), body.getLong());
     }
 
     private static long orZero(@Nullable Long number) {
@@ -151,6 +188,10 @@ public final class StreamOperationCodec {
             case OperationType.ROOM_REMOVE -> new Remove(room, readIds(body));
             case OperationType.ROOM_SET_ID ->
                 new SetId(room, body.getLong(), body.getLong(), body.getLong(), body.getLong(), body.getLong());
+            case OperationType.ROOM_SEAL ->
+                new Seal(room, body.getLong(), body.getLong(), body.getLong(), readRun(body));
+            case OperationType.ROOM_RESEAL ->
+                new Reseal(room, body.getLong(), body.getLong(), readRun(body), readRun(body));
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }
@@ -165,7 +206,8 @@ public final class StreamOperationCodec {
                 (given & 1) == 0 ? null : eventsMax,
                 (given & 2) == 0 ? null : bytesMax,
                 (given & 4) == 0 ? null : ageMillisMax,
-                (given & 8) == 0 ? null : compacted);
+                (given & 8) == 0 ? null : compacted,
+                (given & SETS_MEMORY_BYTES) == 0 ? null : body.getLong());
     }
 
     private static Trim readTrim(OperationBodyReader body) {

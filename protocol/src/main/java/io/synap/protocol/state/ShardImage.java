@@ -1,6 +1,8 @@
 package io.synap.protocol.state;
 
+import io.synap.protocol.tiering.RunId;
 import java.io.IOException;
+import java.util.Map;
 
 /**
  * A shard's content at one sequence, read in slices while the shard continues to change. Confined to one thread; it
@@ -12,6 +14,11 @@ public interface ShardImage extends AutoCloseable {
 
     /** The shard's time at that sequence. */
     long time();
+
+    /** The runs that it refers to, with the lengths of their content. They are retained until it is closed or fails. */
+    default Map<RunId, Integer> runs() {
+        return Map.of();
+    }
 
     /**
      * Passes the next slice to the sink; false when the image is complete.

@@ -1,0 +1,225 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.StreamOperationCodec;
+import io.synap.protocol.state.ShardDigestRange;
+import io.synap.protocol.tiering.RunId;
+
+/**
+ * Consecutive chunks of a room whose fields are in a {@link io.synap.protocol.tiering.RunStore}. Confined to its shard's lock. Its
+ * outline is one large value, whose length never changes:
+ *
+ * <pre>
+ * directory  for each chunk: i64 base offset, i32 position of its events, u16 index of its first event, u16 existing events.
+ *            The entry of a chunk without events is deleted, and the later ones move up
+ * removals   one bit for each event, in i64 words
+ * causes     ascending i64: 48 bits of the hash of a correlation_id or causation_id, u16 index of the event
+ * events     see {@link RunOutlineReader}
+ * </pre>
+ *
+ * An event's index counts the events that existed when they were sealed.
+ */
+final class SealedRun extends CopyOnWriteUnit {
+    /** The directory of this many chunks fits into the first piece of the outline. */
+    static final int CHUNKS_MAX = 2048;
+
+    static final int EVENTS_MAX = 1 << 15;
+    static final int ENTRY_BYTES = 16;
+    static final long INDEX_MASK = 0xffff;
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** The logical size of a run in addition to its outline. */
+    private static final int OVERHEAD_BYTES = 384;
+
+    private static final int ITEM_HEAD_BYTES = 8 * Long.BYTES + 6 * Integer.BYTES + 1;
+
+    /** The numbers of chunks, events and cause entries when the run was sealed, and the offsets of its events. */
+    record Layout(int chunks, int events, int causes, long baseOffset, long lastOffset) {
+        int removalsAt() {
+            return chunks * ENTRY_BYTES;
+        }
+
+        int causesAt() {
+            return removalsAt() + Math.ceilDiv(events, Long.SIZE) * Long.BYTES;
+        }
+
+        int eventsAt() {
+            return causesAt() + causes * Long.BYTES;
+        }
+    }
+
+    final StreamRoom room;
+    final Layout layout;
+    final int contentLength;
+    final long outline;
+    RunId id;
+
+    // The existing chunks and events; their size as retention counts it.
+    int chunkCount;
+    int count;
+    long bytes;
+
+    // The lowest and the highest position of an event with a cause entry among the shard's appends.
+    long firstPlace;
+    long lastPlace;
+    /** Whether an event's position is {@link #firstPlace} plus its index, because the run was copied. */
+    boolean copied;
+    /** When the first event was removed whose fields are still in the content. */
+    long removedAt = NEVER;
+    /** Numbers the chunks of a room's runs consecutively. It is not a part of the state. */
+    long firstChunk;
+
+    SealedRun(StreamRoom room, RunId id, int contentLength, Layout layout, long outline) {
+        this.room = room;
+        this.id = id;
+        this.contentLength = contentLength;
+        this.layout = layout;
+        this.outline = outline;
+    }
+
+    /** The logical size in memory. */
+    long usedBytes() {
+        return OVERHEAD_BYTES + LargeValueAllocator.bytes(LargeValueAllocator.length(outline));
+    }
+
+    long baseOffset(int chunk) {
+        return RawMemory.getLong(entry(chunk));
+    }
+
+    int eventsPosition(int chunk) {
+        return layout.eventsAt() + RawMemory.getInt(entry(chunk) + 8);
+    }
+
+    int firstIndex(int chunk) {
+        return RawMemory.getUnsignedShort(entry(chunk) + 12);
+    }
+
+    int count(int chunk) {
+        return RawMemory.getUnsignedShort(entry(chunk) + 14);
+    }
+
+    void putEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
+        long entry = entry(chunk);
+        RawMemory.putLong(entry, baseOffset);
+        RawMemory.putInt(entry + 8, position);
+        RawMemory.putShort(entry + 12, (short) firstIndex);
+        RawMemory.putShort(entry + 14, (short) events);
+    }
+
+    private long entry(int chunk) {
+        return LargeValueAllocator.address(outline, chunk * ENTRY_BYTES);
+    }
+
+    /** The last chunk that starts at or before an offset; -1 if there is none. */
+    int chunkOf(long offset) {
+        return RoomRuns.last(chunkCount, chunk -> baseOffset(chunk) <= offset);
+    }
+
+    boolean isRemoved(int index) {
+        return (RawMemory.getLong(removals(index)) >>> index & 1) != 0;
+    }
+
+    /** Removes an existing event of a chunk, and the chunk with its last event. */
+    void remove(int chunk, long event) {
+        int index = SealedEventReference.index(event);
+        RawMemory.putLong(removals(index), RawMemory.getLong(removals(index)) | 1L << index);
+        count--;
+        bytes -= StoredStreamEvent.bytes(event);
+        int left = count(chunk) - 1;
+        RawMemory.putShort(entry(chunk) + 14, (short) left);
+        if (left == 0) {
+            chunkCount--;
+            RawMemory.copy(entry(chunk) + ENTRY_BYTES, entry(chunk), (long) (chunkCount - chunk) * ENTRY_BYTES);
+        }
+    }
+
+    private long removals(int index) {
+        return LargeValueAllocator.address(outline, layout.removalsAt() + index / Long.SIZE * Long.BYTES);
+    }
+
+    /** An entry of the table of causes. */
+    long cause(int at) {
+        return RawMemory.getLong(causeAddress(at));
+    }
+
+    long causeAddress(int at) {
+        return LargeValueAllocator.address(outline, layout.causesAt() + at * Long.BYTES);
+    }
+
+    /** The part of a cause entry that stands for a value of the field with this code. */
+    static long causeKey(int code, long valueHash) {
+        return KeyHash.mix(valueHash, code) & ~INDEX_MASK;
+    }
+
+    long digest(long state, ShardDigestRange sample) {
+        long digest = state;
+        long[] head = {id.high(), id.low(), contentLength, chunkCount, count, bytes, firstPlace, removedAt};
+        for (long number : head) {
+            digest = KeyHash.mix(digest, number);
+        }
+        return LargeValueAllocator.digest(outline, digest, sample);
+    }
+
+    @Override
+    protected long imageBytes() {
+        return room.itemBytes(ITEM_HEAD_BYTES + (long) LargeValueAllocator.length(outline));
+    }
+
+    /** Writes the item, see {@link OperationType#RUN_ITEM}. The outline follows its head. */
+    @Override
+    protected void writeTo(ShardImageBuffer target) {
+        long at = room.beginItem(target, OperationType.RUN_ITEM)
+                .putLongs(id.high(), id.low())
+                .putInt(contentLength)
+                .putInt(layout.chunks())
+                .putInt(layout.events())
+                .putInt(layout.causes())
+                .putLongs(layout.baseOffset(), layout.lastOffset())
+                .putInt(chunkCount)
+                .putInt(count)
+                .putLongs(bytes, firstPlace, lastPlace, removedAt)
+                .putByte(copied ? 1 : 0)
+                .position();
+        int length = LargeValueAllocator.length(outline);
+        LargeValueAllocator.copy(outline, 0, length, at);
+        target.end(at + length);
+    }
+
+    /** Reads the format of {@link #writeTo}, without decoding an event. */
+    static SealedRun restore(StreamRoom room, OperationBodyReader item, long itemEnd) {
+        RunId id = StreamOperationCodec.readRun(item);
+        int contentLength = item.getInt();
+        Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());
+        int chunkCount = item.getInt();
+        int count = item.getInt();
+        long outlineAt = item.position() + 4 * Long.BYTES + 1;
+        check(0 < chunkCount && chunkCount <= layout.chunks() && layout.chunks() <= CHUNKS_MAX);
+        check(chunkCount <= count && count <= layout.events() && layout.events() <= EVENTS_MAX);
+        check(layout.causes() >= 0 && layout.causes() <= 2 * layout.events() && contentLength >= 0);
+        check(layout.eventsAt() < itemEnd - outlineAt);
+        int length = (int) (itemEnd - outlineAt);
+        SealedRun run = new SealedRun(
+                room, id, contentLength, layout, room.space().larges.create(length));
+        LargeValueAllocator.write(run.outline, 0, length, outlineAt);
+        run.chunkCount = chunkCount;
+        run.count = count;
+        run.bytes = item.getLong();
+        run.firstPlace = item.getLong();
+        run.lastPlace = item.getLong();
+        run.removedAt = item.getLong();
+        run.copied = item.getByte() != 0;
+        return run;
+    }
+
+    private static void check(boolean holds) {
+        if (!holds) {
+            throw new IllegalStateException("image: a run of sealed events is malformed");
+        }
+    }
+}
