@@ -74,7 +74,7 @@ final class RetainedDeadLetterEvents {
             RawMemory.copy(StoredStreamEvent.body(event), copy + head, length - head);
         }
         chunk.added(copy);
-        usage.accept(StoredStreamEvent.bytes(copy));
+        usage.accept(chunk.bytesOf(copy));
         retainRun(copy);
     }
 
@@ -174,7 +174,7 @@ final class RetainedDeadLetterEvents {
         chunks.units.beforeChange(chunk);
         int place = chunk.ceiling(offset);
         long event = chunk.event(place);
-        usage.accept(-StoredStreamEvent.bytes(event));
+        usage.accept(-chunk.bytesOf(event));
         releaseRun(event);
         chunks.forget(chunk, event, null);
         chunk.remove(chunks.slab(), place);

@@ -66,6 +66,9 @@ final class ShardRunTable {
         causes.remove(run);
         count(run, -1);
         references.release(run.id);
+        if (references.has(run.id)) {
+            candidates.removedFrom(room);
+        }
         units.setAside(run);
         if (units.isNeeded(run)) {
             aside.add(run);

@@ -309,13 +309,13 @@ public final class ShardStreamStore implements DataTypeStore {
         chunks.units.remove(room);
         groups.roomRemoved(room);
         tables.remove(room);
-        runs.candidates.remove(room);
         while (room.runs != null) {
             runs.remove(room.runs.get(0));
         }
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);
         }
+        runs.candidates.remove(room);
         tables.numbers.remove(room.number);
         roomCount.setOpaque(roomCount.getPlain() - 1);
         use(-StreamRoom.OVERHEAD_BYTES - room.name().length);

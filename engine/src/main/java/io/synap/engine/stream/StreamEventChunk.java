@@ -104,6 +104,13 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         return OVERHEAD_BYTES + bytes + (long) INDEX_ITEM_BYTES * (causes + keyed);
     }
 
+    /** The logical size of one of its events. Retention does not count a dead letter, so a sealed one counts without its fields. */
+    long bytesOf(long event) {
+        return kept && StoredStreamEvent.isSealed(event)
+                ? StoredStreamEvent.length(event) + (long) SLOT_BYTES
+                : StoredStreamEvent.bytes(event);
+    }
+
     /** The size of everything ever added. */
     int filled() {
         return filled;
@@ -231,7 +238,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         used += length;
         filled += length + SLOT_BYTES;
         living += length;
-        bytes += StoredStreamEvent.bytes(event);
+        bytes += bytesOf(event);
         large |= StoredStreamEvent.isLarge(event);
         entangled |= StoredStreamEvent.has(
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
@@ -260,7 +267,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** Removes an existing event by its index. Its references must already be released. */
     void remove(SlabAllocator slab, int at) {
         long event = event(at);
-        bytes -= StoredStreamEvent.bytes(event);
+        bytes -= bytesOf(event);
         living -= StoredStreamEvent.length(event);
         if (at == 0) {
             first++;
