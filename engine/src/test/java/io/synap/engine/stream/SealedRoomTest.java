@@ -308,7 +308,7 @@ final class SealedRoomTest {
     void hashOfACauseIsAPartOfTheStoredFormat() {
         long hash = RoomEngineFixture.withText("order-1", (id, length) -> StreamEventFieldCursor.hash(id, length, 0));
         assertThat(SealedRun.causeKey(StreamEventFieldFormat.CORRELATION_ID, hash))
-                .isEqualTo(0L);
+                .isEqualTo(6318153113607733248L);
     }
 
     @Test
