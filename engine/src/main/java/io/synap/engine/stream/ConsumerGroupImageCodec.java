@@ -10,6 +10,8 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes groups to images and reads them. Stateless.
@@ -180,6 +182,44 @@ final class ConsumerGroupImageCodec {
                     .putByte(PendingStreamEntry.state(block))
                     .putByte(PendingStreamEntry.reasonCode(block))
                     .putBytes(failures, DeliveryFailureHistory.bytes(failures));
+        }
+    }
+
+    /** The parts of a group that were already read from an image. Confined to its shard's lock. */
+    static final class PartlyRestoredGroup {
+        /** Null until its description was read. */
+        @Nullable
+        SharedConsumerGroup group;
+
+        private long[] blocks = new long[16];
+        private int count;
+
+        void add(long block) {
+            if (count == blocks.length) {
+                blocks = Arrays.copyOf(blocks, 2 * count);
+            }
+            blocks[count++] = block;
+        }
+
+        /** Adds the blocks to the group. */
+        void attach(SharedConsumerGroup target) {
+            for (int i = 0; i < count; i++) {
+                long block = blocks[i];
+                int state = PendingStreamEntry.state(block);
+                int consumer = PendingStreamEntry.slot(block);
+                GroupConsumer holder = target.consumerByNumber(consumer);
+                boolean held = state == PendingStreamEntry.HELD;
+                if (PendingStreamEntry.offset(block) < 0
+                        || state < PendingStreamEntry.HELD
+                        || state > PendingStreamEntry.DEAD
+                        || held != (holder != null)
+                        || (state == PendingStreamEntry.DEAD) == (PendingStreamEntry.reason(block) == null)
+                        || (state == PendingStreamEntry.DELAYED && PendingStreamEntry.deadline(block) == 0)) {
+                    throw new IllegalStateException("image: a pending event is malformed");
+                }
+                PendingStreamEntry.setSlot(block, holder == null ? PendingEntriesList.NO_OWNER : holder.slot);
+                target.ledger.restore(block);
+            }
         }
     }
 }

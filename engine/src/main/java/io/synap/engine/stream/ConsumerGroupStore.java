@@ -7,6 +7,7 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.RedriveJob;
+import io.synap.engine.stream.ConsumerGroupImageCodec.PartlyRestoredGroup;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;

@@ -2,6 +2,9 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RunOutlineReader;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +28,7 @@ final class DecodedChunkCache {
     }
 
     /** A chunk by its index in a run. */
-    StreamEventChunk get(SealedRun run, int at) {
+    StreamEventChunk get(StreamRoom room, SealedRun run, int at) {
         long baseOffset = run.baseOffset(at);
         for (int i = chunks.size() - 1; i >= 0; i--) {
             StreamEventChunk chunk = chunks.get(i);
@@ -37,12 +40,12 @@ final class DecodedChunkCache {
         if (chunks.size() == CHUNKS_MAX) {
             slab.free(chunks.removeFirst().block);
         }
-        chunks.add(decode(run, at));
+        chunks.add(decode(room, run, at));
         return chunks.getLast();
     }
 
-    private StreamEventChunk decode(SealedRun run, int at) {
-        StreamEventChunk chunk = new StreamEventChunk(run.room, run.baseOffset(at), false);
+    private StreamEventChunk decode(StreamRoom room, SealedRun run, int at) {
+        StreamEventChunk chunk = new StreamEventChunk(room, run.baseOffset(at), false);
         chunk.run = run;
         // Few sizes of blocks need few pages.
         int capacity = run.count(at) <= 64 ? 64 : StreamEventChunk.EVENTS_MAX;

@@ -3,7 +3,12 @@ package io.synap.engine.stream;
 import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RunRangeCollector;
+import io.synap.engine.tiering.SealedCauseIndex;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.operation.StreamEventFieldFormat;
+import io.synap.protocol.tiering.RunCacheMissException;
 import java.util.Map;
 
 /**
@@ -68,15 +73,17 @@ final class EventCorrelationIndex {
     long find(int field, long id, int length, long after, int most, ShardRunTable runs, RoomEventSink sink) {
         OrderedIndex index = field == StreamEventFieldFormat.CORRELATION_ID ? correlations : causations;
         long hash = StreamEventFieldCursor.hash(id, length, seed);
-        SealedCauseIndex.Slice sealed = runs.causes.search(field, id, length, after, most);
+        long key = SealedRun.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
+        SealedCauseIndex.Slice<StreamRoom> sealed = runs.causes.search(key, after, most);
         long place = after;
         int found = 0;
         for (int looked = 0; ; looked++) {
             long inMemory = index.seek(hash, place + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
-            Map.Entry<Long, SealedCauseIndex.Candidate> candidate = sealed.candidates.firstEntry();
+            Map.Entry<Long, SealedCauseIndex.Candidate<StreamRoom>> candidate =
+                    sealed.candidates().firstEntry();
             long next = candidate == null ? inMemory : Math.min(inMemory, candidate.getKey());
-            if (next > sealed.lastPlace) {
-                return sealed.lastPlace;
+            if (next > sealed.lastPlace()) {
+                return sealed.lastPlace();
             } else if (next == Long.MAX_VALUE) {
                 return -1;
             } else if (found == most || looked >= (long) most * SCANNED_PER_EVENT) {
@@ -87,13 +94,13 @@ final class EventCorrelationIndex {
             // A sealed event is also in the index until its chunk is freed.
             if (candidate != null && candidate.getKey() == next) {
                 room = candidate.getValue().room();
-                event = runs.fields.read(candidate.getValue().event());
+                event = runs.fields.read(room.event(candidate.getValue().offset()));
                 if (event == 0 && found == 0) {
-                    throw sealed.miss();
+                    throw miss(sealed);
                 } else if (event == 0) {
                     return place;
                 }
-                sealed.candidates.remove(next);
+                sealed.candidates().remove(next);
             } else {
                 StreamEventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
                 room = chunk == null || chunk.dropped || chunk.room.database() != 0 ? null : chunk.room;
@@ -105,6 +112,17 @@ final class EventCorrelationIndex {
                 sink.event(room, event);
             }
         }
+    }
+
+    /** The miss for the next candidates. */
+    private static RunCacheMissException miss(SealedCauseIndex.Slice<StreamRoom> sealed) {
+        RunRangeCollector ranges = new RunRangeCollector();
+        for (SealedCauseIndex.Candidate<StreamRoom> each : sealed.candidates().values()) {
+            if (!ranges.isFull()) {
+                SealedEventReference.collect(each.room().event(each.offset()), ranges);
+            }
+        }
+        return ranges.miss();
     }
 
     /** Removes everything, after its nodes were freed. */

@@ -1,5 +1,7 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RunRangeCollector;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
@@ -73,7 +75,7 @@ final class GroupDeliveryStager {
                 }
                 missed = true;
             }
-            ranges.add(event);
+            SealedEventReference.collect(event, ranges);
             bytesLeft -= StoredStreamEvent.fieldsLength(event);
         }
         count++;

@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.RunId;
 import java.util.ArrayList;

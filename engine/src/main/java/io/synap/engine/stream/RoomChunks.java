@@ -1,6 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.SealedRun;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +82,8 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     /** A chunk by its index, oldest first. */
     StreamEventChunk chunk(int at) {
         if (at < sealedChunks && runs != null) {
-            return runs.chunk(at);
+            SealedRun run = runs.runOfChunk(at);
+            return decode(run, at - runs.chunksBefore(run));
         }
         StreamEventChunk chunk = chunks[first + at - sealedChunks];
         if (chunk == null) {
@@ -88,6 +91,9 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
         }
         return chunk;
     }
+
+    /** A chunk by its index in a run, see {@link DecodedChunkCache}. */
+    abstract StreamEventChunk decode(SealedRun run, int at);
 
     /** The chunk that contains an offset, or would contain it; there must be a chunk. */
     int chunkIndex(long offset) {

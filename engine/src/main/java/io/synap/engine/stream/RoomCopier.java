@@ -2,6 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.tiering.RoomRuns;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;

@@ -1,6 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RoomRuns;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;

@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
@@ -50,7 +51,7 @@ final class RoomImageLoader {
             case OperationType.CHUNK_ITEM -> {
                 var _ = chunk(room, item);
             }
-            case OperationType.RUN_ITEM -> space.runs.add(run(room, item));
+            case OperationType.RUN_ITEM -> space.runs.add(room, run(room, item));
             case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, 0);
             default -> throw new IllegalStateException("image: an item has the unknown type " + type);
         }
@@ -66,16 +67,14 @@ final class RoomImageLoader {
 
     private SealedRun run(StreamRoom room, long item) {
         return SealedRun.restore(
-                room, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+                room, chunks.larges, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
     }
 
     /** Adds the next run to a copy, like {@link #copiedChunk}. */
     void copiedRun(StreamRoom room, long item, long sequence) {
         SealedRun run = run(room, item);
-        run.copied = true;
-        run.firstPlace = sequence << RoomOperationExecutor.PLACE_BITS;
-        run.lastPlace = run.firstPlace + run.layout.events() - 1;
-        space.runs.add(run);
+        run.copiedAt(sequence << RoomOperationExecutor.PLACE_BITS);
+        space.runs.add(room, run);
         retention.schedule(room);
     }
 

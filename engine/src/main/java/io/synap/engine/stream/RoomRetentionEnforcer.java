@@ -2,6 +2,8 @@ package io.synap.engine.stream;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.StreamOperation.Trim;
 
@@ -152,22 +154,22 @@ final class RoomRetentionEnforcer {
     /** Removes the first run if all of its events are due, without decoding them; returns how many events were removed. */
     private int trimRun(StreamRoom room, RoomRuns runs, long spared, long removed) {
         SealedRun run = runs.get(0);
-        if (limit > 0 && limit - removed < run.count) {
+        if (limit > 0 && limit - removed < run.count()) {
             return 0;
         }
         boolean due = switch (by) {
             case NOTHING -> false;
-            case LENGTH -> room.length - bound >= run.count;
-            case BYTES -> room.bytes - bound >= run.bytes;
+            case LENGTH -> room.length - bound >= run.count();
+            case BYTES -> room.bytes - bound >= run.bytes();
             case ID, OFFSET, TIME -> {
-                StreamEventChunk last = runs.chunk(run.chunkCount - 1);
+                StreamEventChunk last = room.chunk(run.chunkCount() - 1);
                 yield due(room, last) == last.count();
             }
         };
         if (!due) {
             return 0;
         }
-        long last = runs.chunk(run.chunkCount - 1).lastEvent();
+        long last = room.chunk(run.chunkCount() - 1).lastEvent();
         RoomConsumerGroups groups = room.groups;
         long dead = own && groups != null ? groups.nextProtectedDead(run.baseOffset(0)) : -1;
         long offset = StoredStreamEvent.offset(last);
@@ -175,8 +177,8 @@ final class RoomRetentionEnforcer {
             return 0;
         }
         trimmed(room, last);
-        space.runs.remove(run);
-        return run.count;
+        space.runs.remove(room, run);
+        return run.count();
     }
 
     /** Keeps the dead letters of groups that protect their events, before the first events of a chunk are removed. */

@@ -1,11 +1,18 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.RunOutlineReader;
+import io.synap.engine.tiering.RunOutlineWriter;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Reseal;
 import io.synap.protocol.operation.StreamOperation.Seal;
 import io.synap.protocol.operation.StreamOperationCodec;
@@ -20,11 +27,16 @@ final class RoomSealExecutor {
     /** No chunk is added to a run of this size, whatever the operation says. */
     private static final long CONTENT_BYTES_MAX = 64 << 20;
 
+    private static final int[] CAUSE_FIELDS = {
+        StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID
+    };
+
     private final ShardStreamStore space;
     private final StreamChunkAllocator chunks;
     private final ShardRunTable table;
     private final OperationBodyReader body = new OperationBodyReader();
     private final RunOutlineReader reader = new RunOutlineReader();
+    private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
     RoomSealExecutor(ShardStreamStore space, StreamChunkAllocator chunks, ShardRunTable table) {
         this.space = space;
@@ -77,8 +89,8 @@ final class RoomSealExecutor {
         RoomRuns runs = room.runs;
         for (int at = 0; runs != null && at < runs.size(); at++) {
             SealedRun run = runs.get(at);
-            if (run.removedAt < removedBefore) {
-                return new Reseal(Bytes.of(room.name()), room.epoch, run.layout.baseOffset(), run.id, target);
+            if (run.removedAt() < removedBefore) {
+                return new Reseal(Bytes.of(room.name()), room.epoch, run.baseOffset(), run.id(), target);
             }
         }
         RoomConsumerGroups groups = room.groups;
@@ -97,7 +109,7 @@ final class RoomSealExecutor {
     private static @Nullable SealedRun find(StreamRoom room, long offset, RunId id) {
         RoomRuns runs = room.runs;
         int at = runs == null ? -1 : runs.runOf(offset);
-        return runs != null && at >= 0 && runs.get(at).id.equals(id) ? runs.get(at) : null;
+        return runs != null && at >= 0 && runs.get(at).id().equals(id) ? runs.get(at) : null;
     }
 
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
@@ -124,20 +136,66 @@ final class RoomSealExecutor {
                 || table.references.has(id)) {
             return false;
         }
-        SealedRun run = RunOutlineWriter.write(room, id, oldest);
-        table.references.store().add(id, run.contentLength, target -> RunOutlineWriter.copyContent(oldest, target));
+        SealedRun run = outline(oldest).finish(room, id, chunks.larges);
+        table.references.store().add(id, run.contentLength(), target -> copyContent(oldest, target));
         for (int i = 0; i < oldest.size(); i++) {
             space.dropChunk(room, room.sealedChunks);
         }
-        table.add(run);
-        chunks.freeDropped(oldest.size(), run.count);
+        table.add(room, run);
+        chunks.freeDropped(oldest.size(), run.count());
         return true;
+    }
+
+    private RunOutlineWriter outline(List<StreamEventChunk> oldest) {
+        RunOutlineWriter outline = new RunOutlineWriter();
+        for (StreamEventChunk chunk : oldest) {
+            outline.addChunk(
+                    chunk.baseOffset, StoredStreamEvent.idMillis(chunk.firstEvent()), chunk.count(), chunk.bytes);
+            for (int at = 0; at < chunk.count(); at++) {
+                add(chunk.event(at), outline);
+            }
+        }
+        return outline;
+    }
+
+    private void add(long event, RunOutlineWriter outline) {
+        boolean causal = StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL);
+        outline.addEvent(
+                StoredStreamEvent.flags(event),
+                StoredStreamEvent.offset(event),
+                StoredStreamEvent.idMillis(event),
+                StoredStreamEvent.idNumber(event),
+                StoredStreamEvent.time(event),
+                causal ? StoredStreamEvent.place(event) : 0,
+                StoredStreamEvent.fieldsLength(event));
+        for (int code : CAUSE_FIELDS) {
+            if (causal && cursor.of(event).seek(code)) {
+                outline.addCause(SealedRun.causeKey(code, cursor.valueHash(0)));
+            }
+        }
+    }
+
+    /** Copies the fields of the chunks' events, one after another. */
+    private static void copyContent(List<StreamEventChunk> chunks, long target) {
+        long at = target;
+        for (StreamEventChunk chunk : chunks) {
+            for (int i = 0; i < chunk.count(); i++) {
+                long event = chunk.event(i);
+                int length = StoredStreamEvent.fieldsLength(event);
+                if (StoredStreamEvent.isLarge(event)) {
+                    LargeValueAllocator.copy(StoredStreamEvent.pieces(event), 0, length, at);
+                } else {
+                    StoredStreamEvent.copyFields(event, at);
+                }
+                at += length;
+            }
+        }
     }
 
     private boolean reseal(StreamRoom room, long firstOffset, RunId source, RunId id) {
         SealedRun run = find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
-        long from = run == null ? firstOffset : run.layout.baseOffset();
+        long from = run == null ? firstOffset : run.baseOffset();
         List<Long> letters = groups == null ? List.of() : groups.kept().sealedIn(source, from);
         if ((run == null && letters.isEmpty()) || table.references.has(id)) {
             return false;
@@ -148,12 +206,12 @@ final class RoomSealExecutor {
         for (long event : letters) {
             end = keep(erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
         }
-        for (int chunk = 0; run != null && chunk < run.chunkCount; chunk++) {
+        for (int chunk = 0; run != null && chunk < run.chunkCount(); chunk++) {
             for (reader.of(run, chunk); reader.next(); ) {
                 end = run.isRemoved(reader.index) ? end : keep(erased, source, end, reader.position, reader.length);
             }
         }
-        int length = run != null ? run.contentLength : SealedEventReference.contentLength(letters.getFirst());
+        int length = run != null ? run.contentLength() : SealedEventReference.contentLength(letters.getFirst());
         var _ = keep(erased, source, end, length, 0);
         table.references.store().addErased(id, source, length, erased);
         if (run != null) {

@@ -1,6 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RunRangeCollector;
 
 /** Reads slices of a room's events, see {@link StreamRoom#read}. Stateless; it runs under the shard's lock. */
 final class RoomSliceReader {
@@ -14,7 +16,7 @@ final class RoomSliceReader {
         long complete = room.space().runs.fields.read(event);
         if (complete == 0) {
             RunRangeCollector ranges = new RunRangeCollector();
-            ranges.add(event);
+            SealedEventReference.collect(event, ranges);
             throw ranges.miss();
         }
         return complete;
@@ -85,7 +87,7 @@ final class RoomSliceReader {
         long bytes = Math.min(bytesMost, RunRangeCollector.BYTES_MAX);
         OperationResultSink sink = event -> {
             if (!ranges.isFull()) {
-                ranges.add(event);
+                SealedEventReference.collect(event, ranges);
             }
         };
         var _ = back
@@ -95,9 +97,9 @@ final class RoomSliceReader {
     }
 
     private static long readBytes(long event) {
-        int head = StoredStreamEvent.has(event, StoredStreamEvent.LARGE)
-                ? 0
-                : StoredStreamEvent.headLength(StoredStreamEvent.flags(event));
-        return (long) head + StoredStreamEvent.fieldsLength(event);
+        if (!StoredStreamEvent.has(event, StoredStreamEvent.LARGE)) {
+            return StoredStreamEvent.bytes(event) - StreamEventChunk.SLOT_BYTES;
+        }
+        return StoredStreamEvent.fieldsLength(event);
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
@@ -76,22 +77,22 @@ public final class ShardHistory {
 
     /** Sets the listener that is called, under the lock, when {@link #isSealDue} becomes true. */
     public void onSealDue(Runnable listener) {
-        table.candidates.onDue = listener;
+        table.candidates.onDue(listener);
     }
 
     /** Whether a sealable room may be above its {@code memoryBytes}. Only {@link #sealable} resets it. From any thread. */
     public boolean isSealDue() {
-        return table.candidates.isDue;
+        return table.candidates.isDue();
     }
 
     /** False if {@link #sealable} is empty. From any thread. */
     public boolean hasSealable() {
-        return table.candidates.hasSealable;
+        return table.candidates.hasSealable();
     }
 
     /** False if {@link #resealable} is empty. From any thread. */
     public boolean hasResealable() {
-        return table.candidates.hasResealable;
+        return table.candidates.hasResealable();
     }
 
     /** The rooms of all databases that have opted in and have enough events in memory for a run, even below their limit. */

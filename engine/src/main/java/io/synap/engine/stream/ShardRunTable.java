@@ -3,6 +3,12 @@ package io.synap.engine.stream;
 import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.memory.PagePool;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.RunReferences;
+import io.synap.engine.tiering.SealCandidates;
+import io.synap.engine.tiering.SealedCauseIndex;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.tiering.RunId;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -16,8 +22,10 @@ final class ShardRunTable {
 
     final RunReferences references;
     final SealedFieldReader fields;
-    final SealedCauseIndex causes = new SealedCauseIndex();
-    final SealCandidates candidates = new SealCandidates();
+    final DecodedChunkCache decoded;
+    final SealedCauseIndex<StreamRoom> causes = new SealedCauseIndex<>(room -> room.database() == 0);
+    final SealCandidates<StreamRoom> candidates = new SealCandidates<>(
+            RoomSealExecutor::isSealable, room -> room.unsealedBytes() > room.config.memoryBytes());
     final SingleWriterCounter runCount = new SingleWriterCounter();
     final SingleWriterCounter events = new SingleWriterCounter();
     final SingleWriterCounter bytes = new SingleWriterCounter();
@@ -26,7 +34,6 @@ final class ShardRunTable {
     private final ShardStreamStore space;
     private final StreamChunkAllocator chunks;
     private final CopyOnWriteUnitRegistry units;
-    private final DecodedChunkCache decoded;
     /** Removed runs that an image has yet to read. */
     private final ArrayDeque<SealedRun> aside = new ArrayDeque<>();
 
@@ -43,30 +50,28 @@ final class ShardRunTable {
     }
 
     /** Adds a run after the other runs of its room. */
-    void add(SealedRun run) {
-        StreamRoom room = run.room;
-        references.retain(run.id, run.contentLength);
-        RoomRuns runs = room.runs == null ? new RoomRuns(decoded) : room.runs;
+    void add(StreamRoom room, SealedRun run) {
+        references.retain(run.id(), run.contentLength());
+        RoomRuns runs = room.runs == null ? new RoomRuns() : room.runs;
         room.runs = runs;
         runs.add(run);
         units.add(run);
-        causes.add(run);
-        count(run, 1);
-        if (run.removedAt != SealedRun.NEVER) {
+        causes.add(room, run);
+        count(room, run, 1);
+        if (run.removedAt() != SealedRun.NEVER) {
             candidates.removedFrom(room);
         }
     }
 
     /** Removes the first run of a room with its events, or any run without events. */
-    void remove(SealedRun run) {
-        StreamRoom room = run.room;
+    void remove(StreamRoom room, SealedRun run) {
         RoomRuns runs = Objects.requireNonNull(room.runs);
         runs.remove(run);
         room.runs = runs.size() == 0 ? null : runs;
         causes.remove(run);
-        count(run, -1);
-        references.release(run.id);
-        if (references.has(run.id)) {
+        count(room, run, -1);
+        references.release(run.id());
+        if (references.has(run.id())) {
             candidates.removedFrom(room);
         }
         units.setAside(run);
@@ -77,9 +82,9 @@ final class ShardRunTable {
         }
     }
 
-    private void count(SealedRun run, int sign) {
-        countEvents(run.room, (long) sign * run.count, sign * run.bytes);
-        run.room.sealedChunks += sign * run.chunkCount;
+    private void count(StreamRoom room, SealedRun run, int sign) {
+        countEvents(room, (long) sign * run.count(), sign * run.bytes());
+        room.sealedChunks += sign * run.chunkCount();
         runCount.add(sign);
         outlineBytes.add(sign * run.usedBytes());
         space.use(sign * run.usedBytes());
@@ -94,41 +99,41 @@ final class ShardRunTable {
 
     private void free(SealedRun run) {
         units.remove(run);
-        chunks.larges.disown(run.outline);
+        chunks.larges.disown(run.outline());
     }
 
     /** Removes consecutive events of a decoded chunk, and the chunk and its run with their last event. */
     void removeEvents(StreamEventChunk chunk, int place, int count) {
+        StreamRoom room = chunk.room;
         SealedRun run = Objects.requireNonNull(chunk.run);
-        RoomRuns runs = Objects.requireNonNull(run.room.runs);
+        RoomRuns runs = Objects.requireNonNull(room.runs);
         units.beforeChange(run);
         int at = run.chunkOf(chunk.baseOffset);
-        long before = run.bytes;
+        long before = run.bytes();
         for (int i = 0; i < count; i++) {
-            run.remove(at, chunk.event(place));
+            long event = chunk.event(place);
+            run.remove(at, SealedEventReference.index(event), StoredStreamEvent.bytes(event), now);
             decoded.remove(chunk, place);
         }
-        runs.removed(count, before - run.bytes);
-        countEvents(run.room, -count, run.bytes - before);
+        runs.removed(count, before - run.bytes());
+        countEvents(room, -count, run.bytes() - before);
         if (chunk.count() == 0) {
             runs.chunkRemoved(run);
-            run.room.sealedChunks--;
+            room.sealedChunks--;
         }
-        if (run.count == 0) {
-            remove(run);
-        } else if (run.removedAt == SealedRun.NEVER) {
-            run.removedAt = now;
-            candidates.removedFrom(run.room);
+        if (run.count() == 0) {
+            remove(room, run);
+        } else {
+            candidates.removedFrom(room);
         }
     }
 
     /** Gives a run the name of a content without its removed events. */
     void rename(SealedRun run, RunId id) {
         units.beforeChange(run);
-        references.retain(id, run.contentLength);
-        references.release(run.id);
-        run.id = id;
-        run.removedAt = SealedRun.NEVER;
+        references.retain(id, run.contentLength());
+        references.release(run.id());
+        run.rename(id);
         decoded.clear();
     }
 

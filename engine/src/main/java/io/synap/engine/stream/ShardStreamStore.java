@@ -310,7 +310,7 @@ public final class ShardStreamStore implements DataTypeStore {
         groups.roomRemoved(room);
         tables.remove(room);
         while (room.runs != null) {
-            runs.remove(room.runs.get(0));
+            runs.remove(room, room.runs.get(0));
         }
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);

@@ -1,7 +1,11 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.tiering.RunOutlineReader;
+import io.synap.engine.tiering.RunRangeCollector;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
 
 /**
  * An event in its chunk's block. Stateless flyweight over the event's address, which is valid under the shard's lock
@@ -31,10 +35,11 @@ public final class StoredStreamEvent {
     /** If the fields have more bytes, they are stored as a large value. */
     static final int INLINE_BYTES_MAX = 16 << 10;
 
+    // The outlines of runs store the four lowest flags.
     static final int LARGE = 1;
     static final int WIDE_NUMBER = 1 << 1;
     static final int OWN_TIME = 1 << 2;
-    static final int CAUSAL = 1 << 3;
+    static final int CAUSAL = RunOutlineReader.CAUSAL;
     /** It has a key. */
     static final int KEYED = 1 << 4;
     /** Its fields are in a run. LARGE then only says how its size is counted. */
@@ -108,7 +113,7 @@ public final class StoredStreamEvent {
     /** The address of its fields; only if it is not large. */
     static long fields(long event) {
         if (isSealed(event)) {
-            throw new IllegalStateException("the fields of the sealed event " + offset(event) + " were not loaded");
+            throw new IllegalStateException("the fields of a sealed event were not loaded");
         }
         return body(event);
     }
@@ -202,5 +207,69 @@ public final class StoredStreamEvent {
 
     static long block(long event) {
         return event - RawMemory.getUnsignedShort(event);
+    }
+
+    /**
+     * Where the fields of a sealed event are. It takes their place in the {@link StoredStreamEvent}. Stateless flyweight over the event's
+     * address.
+     *
+     * <pre>
+     *  0  i64  the run, high half
+     *  8  i64  the run, low half
+     * 16  i32  length of the run's content
+     * 20  i32  position of the fields in the content
+     * 24  i32  their length
+     * 28  i32  the event's index in the run; {@link #ISOLATED} for a dead letter whose run contains only dead letters
+     * </pre>
+     */
+    static final class SealedEventReference {
+        static final int BYTES = 32;
+        static final int ISOLATED = -1;
+
+        private SealedEventReference() {}
+
+        static void write(long event, SealedRun run, int position, int length, int index) {
+            long at = StoredStreamEvent.body(event);
+            moveTo(event, run.id(), index);
+            RawMemory.putInt(at + 16, run.contentLength());
+            RawMemory.putInt(at + 20, position);
+            RawMemory.putInt(at + 24, length);
+        }
+
+        /** Refers to the same range of another run. */
+        static void moveTo(long event, RunId run, int index) {
+            long at = StoredStreamEvent.body(event);
+            RawMemory.putLong(at, run.high());
+            RawMemory.putLong(at + 8, run.low());
+            RawMemory.putInt(at + 28, index);
+        }
+
+        static RunId run(long event) {
+            long at = StoredStreamEvent.body(event);
+            return new RunId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
+        }
+
+        static int contentLength(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 16);
+        }
+
+        static int position(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 20);
+        }
+
+        static int length(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 24);
+        }
+
+        /** Adds the fields of an event to the ranges if it is sealed. */
+        static void collect(long event, RunRangeCollector ranges) {
+            if (StoredStreamEvent.isSealed(event)) {
+                ranges.add(run(event), position(event), length(event));
+            }
+        }
+
+        static int index(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 28);
+        }
     }
 }

@@ -5,6 +5,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;

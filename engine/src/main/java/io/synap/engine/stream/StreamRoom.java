@@ -5,6 +5,8 @@ import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
+import io.synap.engine.tiering.RunOwner;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.tiering.RunCacheMissException;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Methods that return a single event return an outline if it is sealed, see {@link #withFields}. Its address is valid while at most
  * seven other sealed chunks of the shard are used.
  */
-public final class StreamRoom extends RoomChunks implements NameTableEntry {
+public final class StreamRoom extends RoomChunks implements NameTableEntry, RunOwner {
     /** The logical size of a room without its name and events. */
     static final int OVERHEAD_BYTES = 352;
 
@@ -115,13 +117,13 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         return place.get().table;
     }
 
-    /** The size of an item of the room with a body of this size. */
-    long itemBytes(long bodyBytes) {
+    @Override
+    public long itemBytes(long bodyBytes) {
         return ShardImageBuffer.itemBytes(0, place.inImage(space.units()).name.length, bodyBytes);
     }
 
-    /** Starts an item of the room or of one of its parts. */
-    ShardImageItemWriter beginItem(ShardImageBuffer target, byte type) {
+    @Override
+    public ShardImageItemWriter beginItem(ShardImageBuffer target, byte type) {
         QualifiedRoomName then = place.inImage(space.units());
         ShardImageItemWriter body = target.begin(0, type, then.name);
         target.database(then.table.database.inImage(space.units()));
@@ -230,12 +232,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
 
     /** The number of sealed events. */
     public long sealedLength() {
-        return runs == null ? 0 : runs.length;
+        return runs == null ? 0 : runs.length();
     }
 
     /** The part of {@link #bytes} that is sealed. */
     public long sealedBytes() {
-        return runs == null ? 0 : runs.bytes;
+        return runs == null ? 0 : runs.bytes();
     }
 
     /** The part of {@link #bytes} that is in memory. */
@@ -245,7 +247,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
 
     /** The logical bytes that the sealed events take in memory. */
     public long outlineBytes() {
-        return runs == null ? 0 : runs.usedBytes;
+        return runs == null ? 0 : runs.usedBytes();
     }
 
     /** The milliseconds of the highest id ever used; 0-0 if there was none. */
@@ -401,6 +403,11 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
         return chunk == 0 ? -1 : StoredStreamEvent.offset(chunk(chunk - 1).lastEvent());
     }
 
+    @Override
+    StreamEventChunk decode(SealedRun run, int at) {
+        return space.runs.decoded.get(this, run, at);
+    }
+
     ShardStreamStore space() {
         return space;
     }
@@ -413,5 +420,16 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry {
     @Override
     protected void writeTo(ShardImageBuffer target) {
         RoomImageCodec.write(this, target);
+    }
+
+    /** The database and the name of a room. Immutable. */
+    private static final class QualifiedRoomName {
+        final RoomTable table;
+        final byte[] name;
+
+        QualifiedRoomName(RoomTable table, byte[] name) {
+            this.table = table;
+            this.name = name;
+        }
     }
 }

@@ -39,7 +39,6 @@ final class SealedRoomComparisonTest {
     @Tag("nightly")
     void manyHistoriesGiveTheSameReplies() throws IOException {
         compare("manyHistoriesGiveTheSameReplies", 60);
-        System.out.println(reached);
         assertThat(reached).containsKeys("seal", "reseal", "lowered count", "sealed dead letter", "copied run", "miss");
     }
 

@@ -7,6 +7,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.stream.RoomEngineFixture.Seen;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;

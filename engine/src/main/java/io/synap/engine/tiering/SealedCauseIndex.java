@@ -1,83 +1,83 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
-import io.synap.protocol.tiering.RunCacheMissException;
 import java.util.Comparator;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Finds the sealed events that may have a correlation_id or a causation_id, by the tables of hashes in the outlines. Confined to its
  * shard's lock.
  */
-final class SealedCauseIndex {
+public final class SealedCauseIndex<R> {
     /** The runs that one slice of a search enters. */
     private static final int RUNS_PER_SLICE = 512;
 
     /** An event whose id has the hash that is searched. */
-    record Candidate(StreamRoom room, long offset) {
-        long event() {
-            return room.event(offset);
-        }
-    }
+    public record Candidate<R>(R room, long offset) {}
 
-    /** The candidates of one slice of a search, by their position among the shard's appends. */
-    static final class Slice {
-        final TreeMap<Long, Candidate> candidates = new TreeMap<>();
+    /** The candidates of one slice of a search. */
+    public static final class Slice<R> {
+        private final NavigableMap<Long, Candidate<R>> candidates = new TreeMap<>();
+        private long lastPlace = Long.MAX_VALUE;
+
+        /** By their position among the shard's appends. The caller removes those that it has checked. */
+        public NavigableMap<Long, Candidate<R>> candidates() {
+            return candidates;
+        }
+
         /** No candidate up to this position is missing. */
-        long lastPlace = Long.MAX_VALUE;
-
-        /** The miss for the next candidates. */
-        RunCacheMissException miss() {
-            RunRangeCollector ranges = new RunRangeCollector();
-            for (Candidate each : candidates.values()) {
-                if (!ranges.isFull()) {
-                    ranges.add(each.event());
-                }
-            }
-            return ranges.miss();
+        public long lastPlace() {
+            return lastPlace;
         }
     }
 
-    /** The runs with a table. No two events of a shard have the same position. */
-    private final TreeSet<SealedRun> runs = new TreeSet<>(Comparator.comparingLong(run -> run.firstPlace));
+    /** The runs with a table, and their rooms. No two events of a shard have the same position. */
+    private final TreeMap<SealedRun, R> rooms = new TreeMap<>(Comparator.comparingLong(run -> run.firstPlace));
 
+    private final Predicate<R> isSearched;
     private final RunOutlineReader reader = new RunOutlineReader();
 
-    void add(SealedRun run) {
+    public SealedCauseIndex(Predicate<R> isSearched) {
+        this.isSearched = isSearched;
+    }
+
+    public void add(R room, SealedRun run) {
         if (run.layout.causes() > 0) {
-            runs.add(run);
+            rooms.put(run, room);
         }
     }
 
-    void remove(SealedRun run) {
+    public void remove(SealedRun run) {
         if (run.layout.causes() > 0) {
-            runs.remove(run);
+            rooms.remove(run);
         }
     }
 
-    void clear() {
-        runs.clear();
+    public void clear() {
+        rooms.clear();
     }
 
-    /** The first candidates after a position, in database 0. */
-    Slice search(int field, long id, int length, long after, int most) {
-        Slice slice = new Slice();
-        long key = SealedRun.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
+    /** The first candidates after a position that have a {@link SealedRun#causeKey}. */
+    public Slice<R> search(long key, long after, int most) {
+        Slice<R> slice = new Slice<>();
         int entered = 0;
-        for (SealedRun run : runs) {
+        for (Map.Entry<SealedRun, R> entry : rooms.entrySet()) {
+            SealedRun run = entry.getKey();
             if (run.firstPlace > slice.lastPlace) {
                 break;
             }
             if (run.firstPlace > after && ++entered > RUNS_PER_SLICE) {
                 slice.lastPlace = run.firstPlace - 1;
-            } else if (run.lastPlace > after && run.room.database() == 0) {
-                search(run, key, after, Math.max(1, most), slice);
+            } else if (run.lastPlace > after && isSearched.test(entry.getValue())) {
+                search(entry.getValue(), run, key, after, Math.max(1, most), slice);
             }
         }
         return slice;
     }
 
-    private void search(SealedRun run, long key, long after, int most, Slice slice) {
+    private void search(R room, SealedRun run, long key, long after, int most, Slice<R> slice) {
         int start = run.firstPlace > after
                 ? 0
                 : Math.max(
@@ -98,7 +98,7 @@ final class SealedCauseIndex {
                 return;
             }
             if (reader.place() > after) {
-                slice.candidates.put(reader.place(), new Candidate(run.room, reader.offset));
+                slice.candidates.put(reader.place(), new Candidate<>(room, reader.offset));
             }
             if (slice.candidates.size() > most) {
                 slice.lastPlace = slice.candidates.pollLastEntry().getKey() - 1;

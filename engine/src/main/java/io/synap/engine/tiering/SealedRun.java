@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
 import io.synap.engine.image.CopyOnWriteUnit;
 import io.synap.engine.image.ShardImageBuffer;
@@ -25,14 +25,14 @@ import io.synap.protocol.tiering.RunId;
  *
  * An event's index counts the events that existed when they were sealed.
  */
-final class SealedRun extends CopyOnWriteUnit {
+public final class SealedRun extends CopyOnWriteUnit {
     /** The directory of this many chunks fits into the first piece of the outline. */
-    static final int CHUNKS_MAX = 2048;
+    public static final int CHUNKS_MAX = 2048;
 
-    static final int EVENTS_MAX = 1 << 15;
+    public static final int EVENTS_MAX = 1 << 15;
     static final int ENTRY_BYTES = 16;
     static final long INDEX_MASK = 0xffff;
-    static final long NEVER = Long.MAX_VALUE;
+    public static final long NEVER = Long.MAX_VALUE;
 
     /** The logical size of a run in addition to its outline. */
     private static final int OVERHEAD_BYTES = 384;
@@ -54,7 +54,7 @@ final class SealedRun extends CopyOnWriteUnit {
         }
     }
 
-    final StreamRoom room;
+    private final RunOwner room;
     final Layout layout;
     final int contentLength;
     final long outline;
@@ -70,12 +70,12 @@ final class SealedRun extends CopyOnWriteUnit {
     long lastPlace;
     /** Whether an event's position is {@link #firstPlace} plus its index, because the run was copied. */
     boolean copied;
-    /** When the first event was removed whose fields are still in the content. */
+
     long removedAt = NEVER;
     /** Numbers the chunks of a room's runs consecutively. It is not a part of the state. */
     long firstChunk;
 
-    SealedRun(StreamRoom room, RunId id, int contentLength, Layout layout, long outline) {
+    SealedRun(RunOwner room, RunId id, int contentLength, Layout layout, long outline) {
         this.room = room;
         this.id = id;
         this.contentLength = contentLength;
@@ -83,12 +83,57 @@ final class SealedRun extends CopyOnWriteUnit {
         this.outline = outline;
     }
 
+    public RunId id() {
+        return id;
+    }
+
+    public int contentLength() {
+        return contentLength;
+    }
+
+    /** The large value. */
+    public long outline() {
+        return outline;
+    }
+
+    public int chunkCount() {
+        return chunkCount;
+    }
+
+    /** The size of the existing events, as retention counts it. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** When the first event was removed whose fields are still in the content; {@link #NEVER} if there is none. */
+    public long removedAt() {
+        return removedAt;
+    }
+
+    /** Takes the name of a content without the removed events. */
+    public void rename(RunId erased) {
+        id = erased;
+        removedAt = NEVER;
+    }
+
+    /** Its events have consecutive positions among the shard's appends from this one on, because it is a copy. */
+    public void copiedAt(long place) {
+        copied = true;
+        firstPlace = place;
+        lastPlace = place + layout.events() - 1;
+    }
+
     /** The logical size in memory. */
-    long usedBytes() {
+    public long usedBytes() {
         return OVERHEAD_BYTES + LargeValueAllocator.bytes(LargeValueAllocator.length(outline));
     }
 
-    long baseOffset(int chunk) {
+    /** The base offset of its first chunk when it was sealed. */
+    public long baseOffset() {
+        return layout.baseOffset();
+    }
+
+    public long baseOffset(int chunk) {
         return RawMemory.getLong(entry(chunk));
     }
 
@@ -100,7 +145,12 @@ final class SealedRun extends CopyOnWriteUnit {
         return RawMemory.getUnsignedShort(entry(chunk) + 12);
     }
 
-    int count(int chunk) {
+    /** The number of existing events. */
+    public int count() {
+        return count;
+    }
+
+    public int count(int chunk) {
         return RawMemory.getUnsignedShort(entry(chunk) + 14);
     }
 
@@ -117,20 +167,20 @@ final class SealedRun extends CopyOnWriteUnit {
     }
 
     /** The last chunk that starts at or before an offset; -1 if there is none. */
-    int chunkOf(long offset) {
+    public int chunkOf(long offset) {
         return RoomRuns.last(chunkCount, chunk -> baseOffset(chunk) <= offset);
     }
 
-    boolean isRemoved(int index) {
+    public boolean isRemoved(int index) {
         return (RawMemory.getLong(removals(index)) >>> index & 1) != 0;
     }
 
     /** Removes an existing event of a chunk, and the chunk with its last event. */
-    void remove(int chunk, long event) {
-        int index = SealedEventReference.index(event);
+    public void remove(int chunk, int index, long eventBytes, long now) {
+        removedAt = Math.min(removedAt, now);
         RawMemory.putLong(removals(index), RawMemory.getLong(removals(index)) | 1L << index);
         count--;
-        bytes -= StoredStreamEvent.bytes(event);
+        bytes -= eventBytes;
         int left = count(chunk) - 1;
         RawMemory.putShort(entry(chunk) + 14, (short) left);
         if (left == 0) {
@@ -153,11 +203,11 @@ final class SealedRun extends CopyOnWriteUnit {
     }
 
     /** The part of a cause entry that stands for a value of the field with this code. */
-    static long causeKey(int code, long valueHash) {
+    public static long causeKey(int code, long valueHash) {
         return KeyHash.mix(valueHash, code) & ~INDEX_MASK;
     }
 
-    long digest(long state, ShardDigestRange sample) {
+    public long digest(long state, ShardDigestRange sample) {
         long digest = state;
         long[] head = {id.high(), id.low(), contentLength, chunkCount, count, bytes, firstPlace, removedAt};
         for (long number : head) {
@@ -167,13 +217,13 @@ final class SealedRun extends CopyOnWriteUnit {
     }
 
     @Override
-    protected long imageBytes() {
+    public long imageBytes() {
         return room.itemBytes(ITEM_HEAD_BYTES + (long) LargeValueAllocator.length(outline));
     }
 
     /** Writes the item, see {@link OperationType#RUN_ITEM}. The outline follows its head. */
     @Override
-    protected void writeTo(ShardImageBuffer target) {
+    public void writeTo(ShardImageBuffer target) {
         long at = room.beginItem(target, OperationType.RUN_ITEM)
                 .putLongs(id.high(), id.low())
                 .putInt(contentLength)
@@ -192,7 +242,7 @@ final class SealedRun extends CopyOnWriteUnit {
     }
 
     /** Reads the format of {@link #writeTo}, without decoding an event. */
-    static SealedRun restore(StreamRoom room, OperationBodyReader item, long itemEnd) {
+    public static SealedRun restore(RunOwner room, LargeValueAllocator larges, OperationBodyReader item, long itemEnd) {
         RunId id = StreamOperationCodec.readRun(item);
         int contentLength = item.getInt();
         Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());
@@ -204,8 +254,7 @@ final class SealedRun extends CopyOnWriteUnit {
         check(layout.causes() >= 0 && layout.causes() <= 2 * layout.events() && contentLength >= 0);
         check(layout.eventsAt() < itemEnd - outlineAt);
         int length = (int) (itemEnd - outlineAt);
-        SealedRun run = new SealedRun(
-                room, id, contentLength, layout, room.space().larges.create(length));
+        SealedRun run = new SealedRun(room, id, contentLength, layout, larges.create(length));
         LargeValueAllocator.write(run.outline, 0, length, outlineAt);
         run.chunkCount = chunkCount;
         run.count = count;

@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
 import io.synap.protocol.tiering.RunCacheMissException;
 import io.synap.protocol.tiering.RunId;
@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Collects the ranges that a read needs, and joins those that are close to each other. Confined to its owner. */
-final class RunRangeCollector {
+public final class RunRangeCollector {
     /** A miss asks for about this much, unless one event is larger. */
-    static final int BYTES_MAX = 4 << 20;
+    public static final int BYTES_MAX = 4 << 20;
 
     /** A store loads whole blocks, so a separate range costs about this much more than its length. */
     private static final int RANGE_BYTES = 64 << 10;
@@ -19,14 +19,10 @@ final class RunRangeCollector {
     private final List<RunRange> ranges = new ArrayList<>();
     private long bytes;
 
-    /** Adds the fields of an event if it is sealed. */
-    void add(long event) {
-        if (!StoredStreamEvent.isSealed(event)) {
-            return;
-        }
-        RunId run = SealedEventReference.run(event);
-        int from = SealedEventReference.position(event);
-        int to = from + SealedEventReference.length(event);
+    /** Adds a range of a run. */
+    public void add(RunId run, int position, int length) {
+        int from = position;
+        int to = position + length;
         RunRange last = ranges.isEmpty() ? null : ranges.getLast();
         if (last != null
                 && last.run().equals(run)
@@ -42,11 +38,11 @@ final class RunRangeCollector {
         bytes += to - from;
     }
 
-    boolean isFull() {
+    public boolean isFull() {
         return bytes >= BYTES_MAX;
     }
 
-    RunCacheMissException miss() {
+    public RunCacheMissException miss() {
         return new RunCacheMissException(List.copyOf(ranges));
     }
 }

@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.Varint;
@@ -20,12 +20,12 @@ import io.synap.protocol.memory.RawMemory;
  * position among the shard's appends       with the flag CAUSAL, signed
  * </pre>
  */
-final class RunOutlineReader {
-    /** The flags of a {@link StoredStreamEvent} that an outline keeps. */
-    static final int FLAGS = StoredStreamEvent.LARGE
-            | StoredStreamEvent.WIDE_NUMBER
-            | StoredStreamEvent.OWN_TIME
-            | StoredStreamEvent.CAUSAL;
+public final class RunOutlineReader {
+    /** The flags of an event that an outline keeps. */
+    static final int FLAGS = 0xf;
+
+    /** The one flag that an outline knows: the event has a position among the shard's appends. */
+    public static final int CAUSAL = 1 << 3;
 
     static final int GAP = 1 << 4;
     static final int MILLIS = 1 << 5;
@@ -41,16 +41,16 @@ final class RunOutlineReader {
     private long copiedPlace;
 
     // The current event.
-    int index;
-    int flags;
-    long offset;
-    long millis;
-    long number;
-    int position;
-    int length;
+    public int index;
+    public int flags;
+    public long offset;
+    public long millis;
+    public long number;
+    public int position;
+    public int length;
 
     /** Starts before the first event of a chunk. */
-    RunOutlineReader of(SealedRun run, int chunk) {
+    public RunOutlineReader of(SealedRun run, int chunk) {
         outline = run.outline;
         at = run.eventsPosition(chunk);
         copiedPlace = run.copied ? run.firstPlace : -1;
@@ -67,7 +67,7 @@ final class RunOutlineReader {
     }
 
     /** Moves to the next event; false if the chunk has no more. */
-    boolean next() {
+    public boolean next() {
         if (left == 0) {
             return false;
         }
@@ -84,21 +84,21 @@ final class RunOutlineReader {
         }
         number += 1 + ((control & NUMBER) != 0 ? signed() : 0);
         skew += (control & SKEW) != 0 ? signed() : 0;
-        ownPlace += (control & StoredStreamEvent.CAUSAL) != 0 ? signed() : 0;
+        ownPlace += (control & CAUSAL) != 0 ? signed() : 0;
         return true;
     }
 
-    long time() {
+    public long time() {
         return millis + skew;
     }
 
     /** The position among the shard's appends of the last event with a cause up to here. */
-    long place() {
+    public long place() {
         return copiedPlace < 0 ? ownPlace : copiedPlace + index;
     }
 
     /** Negative, 0 or positive if the event's id is less than, equal to or greater than this one. */
-    int compareId(long otherMillis, long otherNumber) {
+    public int compareId(long otherMillis, long otherNumber) {
         int byMillis = Long.compareUnsigned(millis, otherMillis);
         return byMillis != 0 ? byMillis : Long.compareUnsigned(number, otherNumber);
     }

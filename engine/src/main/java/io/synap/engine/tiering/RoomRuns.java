@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,10 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The runs of a room, in the order of their offsets. Confined to its shard's lock. Their chunks are numbered from 0 across all runs.
- * Searches decode no chunk.
  */
-final class RoomRuns {
-    private final DecodedChunkCache decoded;
+public final class RoomRuns {
     private final RunOutlineReader reader = new RunOutlineReader();
     /** Removed runs before {@link #first} are null. */
     private final List<@Nullable SealedRun> runs = new ArrayList<>();
@@ -23,12 +21,23 @@ final class RoomRuns {
     private long firstOffset = -1;
 
     // The sums over all runs.
-    long length;
-    long bytes;
-    long usedBytes;
+    private long length;
+    private long bytes;
+    private long usedBytes;
 
-    RoomRuns(DecodedChunkCache decoded) {
-        this.decoded = decoded;
+    /** The number of events. */
+    public long length() {
+        return length;
+    }
+
+    /** Their size, as retention counts it. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** The logical size of the outlines. */
+    public long usedBytes() {
+        return usedBytes;
     }
 
     /** The last index below {@code count} that passes a test which holds up to some index; -1 if there is none. */
@@ -46,42 +55,36 @@ final class RoomRuns {
         return high;
     }
 
-    int size() {
+    public int size() {
         return runs.size() - first;
     }
 
-    SealedRun get(int at) {
+    public SealedRun get(int at) {
         return Objects.requireNonNull(runs.get(first + at));
     }
 
     /** The number of chunks before a run. */
-    int chunksBefore(SealedRun run) {
+    public int chunksBefore(SealedRun run) {
         return (int) (run.firstChunk - get(0).firstChunk);
     }
 
     /** The index of the last run that starts at or before an offset; -1 if there is none. */
-    int runOf(long offset) {
+    public int runOf(long offset) {
         return last(size(), at -> get(at).layout.baseOffset() <= offset);
     }
 
-    private SealedRun runOfChunk(int chunk) {
+    public SealedRun runOfChunk(int chunk) {
         return get(chunk == 0 ? 0 : last(size(), at -> chunksBefore(get(at)) <= chunk));
     }
 
-    /** Decodes a chunk, see {@link DecodedChunkCache}. */
-    StreamEventChunk chunk(int at) {
-        SealedRun run = runOfChunk(at);
-        return decoded.get(run, at - chunksBefore(run));
-    }
-
     /** The last chunk that starts at or before an offset; -1 if there is none. */
-    int chunkOf(long offset) {
+    public int chunkOf(long offset) {
         int at = runOf(offset);
         return at < 0 ? -1 : chunksBefore(get(at)) + get(at).chunkOf(offset);
     }
 
     /** The last chunk whose first event passes a test, even if that event is removed; -1 if there is none. */
-    int lastChunk(Predicate<RunOutlineReader> test) {
+    public int lastChunk(Predicate<RunOutlineReader> test) {
         int at = last(size(), each -> reader.of(get(each), 0).next() && test.test(reader));
         if (at < 0) {
             return -1;
@@ -91,15 +94,17 @@ final class RoomRuns {
                 + last(run.chunkCount, chunk -> reader.of(run, chunk).next() && test.test(reader));
     }
 
-    long firstOffset() {
+    public long firstOffset() {
         if (firstOffset < 0) {
-            firstOffset = StoredStreamEvent.offset(chunk(0).firstEvent());
+            for (reader.of(get(0), 0); firstOffset < 0 && reader.next(); ) {
+                firstOffset = get(0).isRemoved(reader.index) ? -1 : reader.offset;
+            }
         }
         return firstOffset;
     }
 
     /** The number of events before a chunk. */
-    long lengthBefore(int chunk) {
+    public long lengthBefore(int chunk) {
         SealedRun run = runOfChunk(chunk);
         long before = 0;
         for (int at = 0; get(at) != run; at++) {
@@ -111,14 +116,14 @@ final class RoomRuns {
         return before;
     }
 
-    void add(SealedRun run) {
+    public void add(SealedRun run) {
         run.firstChunk = size() == 0 ? 0 : get(size() - 1).firstChunk + get(size() - 1).chunkCount;
         runs.add(run);
         count(run, 1);
     }
 
     /** Removes the first run, or any run without events. */
-    void remove(SealedRun run) {
+    public void remove(SealedRun run) {
         count(run, -1);
         if (run != get(0)) {
             runs.remove(first + runOf(run.layout.baseOffset()));
@@ -139,14 +144,14 @@ final class RoomRuns {
     }
 
     /** Events of this size were removed from a run. */
-    void removed(int events, long eventBytes) {
+    public void removed(int events, long eventBytes) {
         length -= events;
         bytes -= eventBytes;
         firstOffset = -1;
     }
 
     /** A chunk was removed from a run. */
-    void chunkRemoved(SealedRun run) {
+    public void chunkRemoved(SealedRun run) {
         if (run == get(0)) {
             run.firstChunk++;
             return;
@@ -157,7 +162,7 @@ final class RoomRuns {
     }
 
     /** Sorts the runs of an image; returns the lowest allowed offset of the next chunk. */
-    long sort() {
+    public long sort() {
         runs.sort(Comparator.comparingLong(
                 run -> Objects.requireNonNull(run).layout.baseOffset()));
         long chunks = 0;

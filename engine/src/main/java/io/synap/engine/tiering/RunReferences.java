@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.tiering;
 
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.protocol.tiering.RunId;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Counts the references of a shard's rooms and dead letters to runs. Confined to its shard's lock. The store has one reference for all
  * of them, until the last one has ended and the images that were open then are closed.
  */
-final class RunReferences {
+public final class RunReferences {
     private static final int RELEASED_PER_SLICE = 64;
 
     private record Count(int contentLength, int references) {}
@@ -24,12 +24,12 @@ final class RunReferences {
     private final ArrayDeque<Unused> unused = new ArrayDeque<>();
     private @Nullable RunStore store;
 
-    RunReferences(CopyOnWriteUnitRegistry units) {
+    public RunReferences(CopyOnWriteUnitRegistry units) {
         this.units = units;
     }
 
     /** Another store takes over the references. */
-    void use(RunStore next) {
+    public void use(RunStore next) {
         if (!next.equals(store)) {
             store = next;
             runs().forEach(next::retain);
@@ -37,14 +37,14 @@ final class RunReferences {
         }
     }
 
-    RunStore store() {
+    public RunStore store() {
         if (store == null) {
             throw new IllegalStateException("sealed events need a data directory");
         }
         return store;
     }
 
-    void retain(RunId run, int contentLength) {
+    public void retain(RunId run, int contentLength) {
         Count before = counts.get(run);
         if (before == null) {
             store().retain(run, contentLength);
@@ -52,7 +52,7 @@ final class RunReferences {
         counts.put(run, new Count(contentLength, before == null ? 1 : before.references() + 1));
     }
 
-    void release(RunId run) {
+    public void release(RunId run) {
         Count before = counts.remove(run);
         if (before == null) {
             throw new IllegalStateException("nothing refers to the run " + run);
@@ -65,23 +65,23 @@ final class RunReferences {
         }
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return counts.isEmpty();
     }
 
-    boolean has(RunId run) {
+    public boolean has(RunId run) {
         return counts.containsKey(run);
     }
 
     /** The runs that the state refers to, with the lengths of their content. */
-    Map<RunId, Integer> runs() {
+    public Map<RunId, Integer> runs() {
         Map<RunId, Integer> runs = new HashMap<>();
         counts.forEach((run, count) -> runs.put(run, count.contentLength()));
         return runs;
     }
 
     /** Releases a few runs that only images referred to; returns true if there may be more. */
-    boolean releaseUnused() {
+    public boolean releaseUnused() {
         for (int i = 0; i < RELEASED_PER_SLICE; i++) {
             Unused first = unused.peek();
             if (first == null || units.isRead(first.lastImage())) {
@@ -93,7 +93,7 @@ final class RunReferences {
     }
 
     /** Releases everything, because the state is removed and open images fail. */
-    void clear() {
+    public void clear() {
         counts.keySet().forEach(run -> store().release(run));
         unused.forEach(each -> store().release(each.run()));
         counts.clear();

@@ -1,0 +1,91 @@
+package io.synap.engine.tiering;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The rooms of a shard that may have something to seal or reseal. Confined to its shard's lock, except the flags. It is not a part of the
+ * state. Rooms are added when they change, and removed when they are listed.
+ */
+public final class SealCandidates<R> {
+    private final Predicate<R> isSealable;
+    private final Predicate<R> isAboveLimit;
+    private final Set<R> sealable = new LinkedHashSet<>();
+    private final Set<R> resealable = new LinkedHashSet<>();
+
+    private Runnable onDue = () -> {};
+    private volatile boolean isDue;
+    private volatile boolean hasSealable;
+    private volatile boolean hasResealable;
+
+    public SealCandidates(Predicate<R> isSealable, Predicate<R> isAboveLimit) {
+        this.isSealable = isSealable;
+        this.isAboveLimit = isAboveLimit;
+    }
+
+    /** Sets the listener that is called when {@link #isDue} becomes true. */
+    public void onDue(Runnable listener) {
+        onDue = listener;
+    }
+
+    /** Whether a sealable room may be above its limit. */
+    public boolean isDue() {
+        return isDue;
+    }
+
+    public boolean hasSealable() {
+        return hasSealable;
+    }
+
+    public boolean hasResealable() {
+        return hasResealable;
+    }
+
+    /** A room has more events or other settings. */
+    public void changed(R room) {
+        if (!isSealable.test(room)) {
+            return;
+        }
+        if (sealable.add(room)) {
+            hasSealable = true;
+        }
+        if (!isDue && isAboveLimit.test(room)) {
+            isDue = true;
+            onDue.run();
+        }
+    }
+
+    /** A run of a room or of its dead letters contains removed events. */
+    public void removedFrom(R room) {
+        resealable.add(room);
+        hasResealable = true;
+    }
+
+    public List<R> sealable() {
+        sealable.removeIf(isSealable.negate());
+        hasSealable = !sealable.isEmpty();
+        isDue = sealable.stream().anyMatch(isAboveLimit);
+        return List.copyOf(sealable);
+    }
+
+    public List<R> resealable(Predicate<R> test) {
+        resealable.removeIf(test.negate());
+        hasResealable = !resealable.isEmpty();
+        return List.copyOf(resealable);
+    }
+
+    public void remove(R room) {
+        sealable.remove(room);
+        resealable.remove(room);
+    }
+
+    public void clear() {
+        sealable.clear();
+        resealable.clear();
+        isDue = false;
+        hasSealable = false;
+        hasResealable = false;
+    }
+}
