@@ -1,5 +1,6 @@
 package io.synap.engine.stream;
 
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
@@ -50,6 +51,7 @@ final class RoomImageLoader {
             case OperationType.CHUNK_ITEM -> {
                 var _ = chunk(room, item);
             }
+            case OperationType.RUN_ITEM -> space.runs.add(room, run(room, item));
             case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, 0);
             default -> throw new IllegalStateException("image: an item has the unknown type " + type);
         }
@@ -61,6 +63,19 @@ final class RoomImageLoader {
         room.epoch = epoch == 0 ? room.epoch : epoch;
         room.keys = room.config.compacted() ? space.newKeyIndex() : null;
         space.tables().expireAt(room, deadline);
+    }
+
+    private SealedRun run(StreamRoom room, long item) {
+        return SealedRun.restore(
+                room, chunks.larges, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+    }
+
+    /** Adds the next run to a copy, like {@link #copiedChunk}. */
+    void copiedRun(StreamRoom room, long item, long sequence) {
+        SealedRun run = run(room, item);
+        run.copiedAt(sequence << RoomOperationExecutor.PLACE_BITS);
+        space.runs.add(room, run);
+        retention.schedule(room);
     }
 
     /** Returns null for events that are kept for groups. */
@@ -87,6 +102,7 @@ final class RoomImageLoader {
                 }
             }
             var _ = restored(room, chunk, 0);
+            space.runs.candidates.changed(room);
             retention.schedule(room);
         }
     }
@@ -99,16 +115,17 @@ final class RoomImageLoader {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
             room.sortChunks();
+            long next = room.runs == null ? 0 : room.runs.sort();
             if (room.trimmedTo == RoomImageCodec.UNKNOWN) {
                 room.trimmedTo = room.firstOffset();
             }
-            long next = 0;
-            for (int at = 0; at < room.chunkCount(); at++) {
+            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
                 next = restored(room, room.chunk(at), next);
             }
             if (next > room.nextOffset) {
                 throw new IllegalStateException("image: a room has events after its end");
             }
+            space.runs.candidates.changed(room);
             retention.schedule(room);
         }
     }

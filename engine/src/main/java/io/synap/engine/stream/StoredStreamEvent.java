@@ -1,7 +1,11 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.engine.tiering.RunOutlineReader;
+import io.synap.engine.tiering.RunRangeCollector;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
 
 /**
  * An event in its chunk's block. Stateless flyweight over the event's address, which is valid under the shard's lock
@@ -18,10 +22,12 @@ import io.synap.protocol.memory.RawMemory;
  *     i64  number of the id, with WIDE_NUMBER
  *     i64  time of the append, with OWN_TIME; else it is the same as the milliseconds of the id
  *     i64  position in the order of the shard's appends, with CAUSAL
- *     the fields, or with LARGE the i64 address of the large value that contains them
+ *     the fields, or with LARGE the i64 address of the large value that contains them,
+ *     or with SEALED a {@link SealedEventReference}
  * </pre>
  *
- * The fields are read with a {@link StreamEventFieldCursor}.
+ * The fields are read with a {@link StreamEventFieldCursor}. A sealed event is an outline without fields, see
+ * {@link StreamRoom#withFields}.
  */
 public final class StoredStreamEvent {
     static final int HEADER_BYTES = 16;
@@ -29,12 +35,15 @@ public final class StoredStreamEvent {
     /** If the fields have more bytes, they are stored as a large value. */
     static final int INLINE_BYTES_MAX = 16 << 10;
 
+    // The outlines of runs store the four lowest flags.
     static final int LARGE = 1;
     static final int WIDE_NUMBER = 1 << 1;
     static final int OWN_TIME = 1 << 2;
-    static final int CAUSAL = 1 << 3;
+    static final int CAUSAL = RunOutlineReader.CAUSAL;
     /** It has a key. */
     static final int KEYED = 1 << 4;
+    /** Its fields are in a run. LARGE then only says how its size is counted. */
+    static final int SEALED = 1 << 5;
 
     static final int FIELDS_COUNTED_MAX = 254;
 
@@ -66,7 +75,10 @@ public final class StoredStreamEvent {
 
     /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
-        return isLarge(event) ? LargeValueAllocator.length(pieces(event)) : length(event) - headLength(flags(event));
+        if (!has(event, LARGE | SEALED)) {
+            return length(event) - headLength(flags(event));
+        }
+        return isSealed(event) ? SealedEventReference.length(event) : LargeValueAllocator.length(pieces(event));
     }
 
     /** The number of fields. */
@@ -85,7 +97,12 @@ public final class StoredStreamEvent {
 
     /** Whether its fields are stored in pieces, see {@link ShardStreamStore#retainLarge}. */
     public static boolean isLarge(long event) {
-        return has(event, LARGE);
+        return (flags(event) & (LARGE | SEALED)) == LARGE;
+    }
+
+    /** Whether it is an outline: reading its fields or their number throws an {@link IllegalStateException}. */
+    public static boolean isSealed(long event) {
+        return has(event, SEALED);
     }
 
     /** Copies the fields of an event that is not large. */
@@ -95,6 +112,14 @@ public final class StoredStreamEvent {
 
     /** The address of its fields; only if it is not large. */
     static long fields(long event) {
+        if (isSealed(event)) {
+            throw new IllegalStateException("the fields of a sealed event were not loaded");
+        }
+        return body(event);
+    }
+
+    /** The address after its head. */
+    static long body(long event) {
         return event + headLength(flags(event));
     }
 
@@ -105,11 +130,31 @@ public final class StoredStreamEvent {
 
     /** Its position in the order of all appends in the shard; only for events with CAUSAL. */
     static long place(long event) {
-        return RawMemory.getLong(fields(event) - 8);
+        return RawMemory.getLong(body(event) - 8);
     }
 
     static void setPlace(long event, long place) {
-        RawMemory.putLong(fields(event) - 8, place);
+        RawMemory.putLong(body(event) - 8, place);
+    }
+
+    /** Writes the flags, and those of the other values that they ask for. */
+    static void putHead(long event, int flags, long number, long time, long place) {
+        RawMemory.putByte(event + 6, (byte) flags);
+        long at = event + HEADER_BYTES;
+        if ((flags & WIDE_NUMBER) != 0) {
+            RawMemory.putInt(event + 12, 0);
+            RawMemory.putLong(at, number);
+            at += 8;
+        } else {
+            RawMemory.putInt(event + 12, (int) number);
+        }
+        if ((flags & OWN_TIME) != 0) {
+            RawMemory.putLong(at, time);
+            at += 8;
+        }
+        if ((flags & CAUSAL) != 0) {
+            RawMemory.putLong(at, place);
+        }
     }
 
     static int length(long event) {
@@ -145,10 +190,14 @@ public final class StoredStreamEvent {
         return HEADER_BYTES_MAX + StreamEventChunk.SLOT_BYTES + fields;
     }
 
-    /** Its logical size, which is the same on every copy. */
+    /** Its logical size, which is the same on every copy, and the same after it is sealed. */
     static long bytes(long event) {
-        long bytes = length(event) + (long) StreamEventChunk.SLOT_BYTES;
-        return isLarge(event) ? bytes + LargeValueAllocator.bytes(LargeValueAllocator.length(pieces(event))) : bytes;
+        if (!has(event, LARGE | SEALED)) {
+            return length(event) + (long) StreamEventChunk.SLOT_BYTES;
+        }
+        int length = fieldsLength(event);
+        long fields = has(event, LARGE) ? 8 + LargeValueAllocator.bytes(length) : length;
+        return headLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
     }
 
     /** The event has moved to another position in the block. */
@@ -156,7 +205,71 @@ public final class StoredStreamEvent {
         RawMemory.putShort(event, (short) (event - block));
     }
 
-    private static long block(long event) {
+    static long block(long event) {
         return event - RawMemory.getUnsignedShort(event);
+    }
+
+    /**
+     * Where the fields of a sealed event are. It takes their place in the {@link StoredStreamEvent}. Stateless flyweight over the event's
+     * address.
+     *
+     * <pre>
+     *  0  i64  the run, high half
+     *  8  i64  the run, low half
+     * 16  i32  length of the run's content
+     * 20  i32  position of the fields in the content
+     * 24  i32  their length
+     * 28  i32  the event's index in the run; {@link #ISOLATED} for a dead letter whose run contains only dead letters
+     * </pre>
+     */
+    static final class SealedEventReference {
+        static final int BYTES = 32;
+        static final int ISOLATED = -1;
+
+        private SealedEventReference() {}
+
+        static void write(long event, SealedRun run, int position, int length, int index) {
+            long at = StoredStreamEvent.body(event);
+            moveTo(event, run.id(), index);
+            RawMemory.putInt(at + 16, run.contentLength());
+            RawMemory.putInt(at + 20, position);
+            RawMemory.putInt(at + 24, length);
+        }
+
+        /** Refers to the same range of another run. */
+        static void moveTo(long event, RunId run, int index) {
+            long at = StoredStreamEvent.body(event);
+            RawMemory.putLong(at, run.high());
+            RawMemory.putLong(at + 8, run.low());
+            RawMemory.putInt(at + 28, index);
+        }
+
+        static RunId run(long event) {
+            long at = StoredStreamEvent.body(event);
+            return new RunId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
+        }
+
+        static int contentLength(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 16);
+        }
+
+        static int position(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 20);
+        }
+
+        static int length(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 24);
+        }
+
+        /** Adds the fields of an event to the ranges if it is sealed. */
+        static void collect(long event, RunRangeCollector ranges) {
+            if (StoredStreamEvent.isSealed(event)) {
+                ranges.add(run(event), position(event), length(event));
+            }
+        }
+
+        static int index(long event) {
+            return RawMemory.getInt(StoredStreamEvent.body(event) + 28);
+        }
     }
 }
