@@ -28,6 +28,10 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>at.yawk.lz4</groupId>
+      <artifactId>lz4-java</artifactId>
+    </dependency>
     <!-- The members of a cluster agree with it. -->
     <dependency>
       <groupId>org.apache.ratis</groupId>

@@ -11,6 +11,7 @@ import io.synap.replication.log.WalFiles;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
+import io.synap.replication.tiering.FileRunStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores one node's data: its data directory with the operation log and the snapshots. Thread-safe. Only one instance
+ * Stores one node's data: its data directory with the operation log, the snapshots and the history files. Thread-safe. Only one instance
  * can use a directory at a time.
  */
 public final class NodePersistence implements AutoCloseable {
@@ -39,6 +40,7 @@ public final class NodePersistence implements AutoCloseable {
     private final RecoveryReport recovery;
     private final ManifestStore manifest;
     private final OperationLog log;
+    private final FileRunStore runs;
     private final Snapshotter snapshots;
 
     private NodePersistence(
@@ -50,7 +52,8 @@ public final class NodePersistence implements AutoCloseable {
             RandomGenerator random,
             Closeable lock,
             StartupRecovery.Outcome outcome,
-            OperationLog log)
+            OperationLog log,
+            FileRunStore runs)
             throws IOException {
         this.directory = directory;
         this.files = files;
@@ -59,6 +62,7 @@ public final class NodePersistence implements AutoCloseable {
         this.random = random;
         this.lock = lock;
         this.log = log;
+        this.runs = runs;
         this.recovery = outcome.report();
         this.manifest = new ManifestStore(files, directory, outcome.manifest());
         // The start of the log is durable now, so from here on a missing log is an error.
@@ -69,11 +73,12 @@ public final class NodePersistence implements AutoCloseable {
         }
         // A segment without operations after the snapshot is no reason for another snapshot.
         long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
-        this.snapshots =
-                new Snapshotter(files, directory, options.snapshots(), machine, log, manifest, clock, random, logBytes);
+        this.snapshots = new Snapshotter(
+                files, directory, options.snapshots(), machine, log, runs, manifest, clock, random, logBytes);
         this.watch = files.watch(directory, log::checkDirectory);
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
+        runs.reportUnavailable();
     }
 
     /**
@@ -95,22 +100,12 @@ public final class NodePersistence implements AutoCloseable {
         Closeable lock = DataDirectory.lock(directory, files);
         try {
             FullSyncReceiver.install(files, directory);
-            StartupRecovery.Outcome outcome =
-                    new StartupRecovery(directory, files, machine, options, clock, random).run();
-            OperationLog log = WalFiles.open(
-                    files,
-                    directory,
-                    options.log(),
-                    outcome.manifest().history().id(),
-                    outcome.next(),
-                    outcome.segments(),
-                    outcome.report().sequences(),
-                    clock,
-                    random);
+            FileRunStore runs = FileRunStore.open(
+                    files, directory, options.runs(), options.log().stepped(), clock);
             try {
-                return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log);
+                return recover(directory, options, files, machine, clock, random, lock, runs);
             } catch (IOException | RuntimeException e) {
-                log.close();
+                runs.close();
                 throw e;
             }
         } catch (IOException e) {
@@ -122,8 +117,43 @@ public final class NodePersistence implements AutoCloseable {
         }
     }
 
+    private static NodePersistence recover(
+            Path directory,
+            PersistenceOptions options,
+            FileStore files,
+            StateMachine machine,
+            Clock clock,
+            RandomGenerator random,
+            Closeable lock,
+            FileRunStore runs)
+            throws IOException {
+        machine.useRunStore(runs);
+        StartupRecovery.Outcome outcome =
+                new StartupRecovery(directory, files, machine, runs, options, clock, random).run();
+        OperationLog log = WalFiles.open(
+                files,
+                directory,
+                options.log(),
+                outcome.manifest().history().id(),
+                outcome.next(),
+                outcome.segments(),
+                outcome.report().sequences(),
+                clock,
+                random);
+        try {
+            return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log, runs);
+        } catch (IOException | RuntimeException e) {
+            log.close();
+            throw e;
+        }
+    }
+
     public OperationLog log() {
         return log;
+    }
+
+    public FileRunStore runs() {
+        return runs;
     }
 
     public Snapshotter snapshots() {
@@ -149,7 +179,7 @@ public final class NodePersistence implements AutoCloseable {
 
     /** The data as replication uses it. */
     public ReplicationStorage source(long hashSeed) {
-        return new ReplicationStorage(directory, files, machine, log, snapshots, manifest, hashSeed);
+        return new ReplicationStorage(directory, files, machine, log, snapshots, runs, manifest, hashSeed);
     }
 
     /**
@@ -180,7 +210,8 @@ public final class NodePersistence implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (lock;
-                watch) {
+                watch;
+                runs) {
             snapshots.close();
             log.close();
             long last = log.storedEnd().segment();

@@ -20,7 +20,9 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotLoader;
 import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.tiering.FileRunStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -29,7 +31,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Loads the data of a directory: the newest snapshot, then the log after it. Confined to one thread; used once. It
- * changes nothing until everything was read and verified.
+ * changes nothing until everything was read and verified, except that replay writes the history files that are missing.
  */
 final class StartupRecovery {
     /** The result of the recovery, with which the server continues. */
@@ -38,6 +40,7 @@ final class StartupRecovery {
     private final Path directory;
     private final FileStore files;
     private final StateMachine machine;
+    private final FileRunStore runs;
     private final int loadThreads;
     /** Whether clients see only synced data. It is assumed that this was also true for the last run. */
     private final boolean gated;
@@ -53,12 +56,14 @@ final class StartupRecovery {
             Path directory,
             FileStore files,
             StateMachine machine,
+            FileRunStore runs,
             PersistenceOptions options,
             Clock clock,
             RandomGenerator random) {
         this.directory = directory;
         this.files = files;
         this.machine = machine;
+        this.runs = runs;
         this.loadThreads = options.loadThreads();
         this.gated = options.log().fsync() == FsyncPolicy.ALWAYS;
         this.follows = options.follows();
@@ -168,6 +173,11 @@ final class StartupRecovery {
         }
         if (sequence != EncodedOperation.sequenceAfter(present, operation)) {
             throw new IllegalStateException("the state is at sequence " + present);
+        }
+        try {
+            runs.awaitRecoveryCapacity();
+        } catch (IOException stopping) {
+            throw new UncheckedIOException(stopping);
         }
         machine.replay(shard, sequence, time, operation);
         replayed++;

@@ -36,6 +36,12 @@ public interface RunStore {
     /** Ends a reference. The file is deleted when neither the state nor a kept snapshot or log can refer to it. */
     void release(RunId run);
 
+    /** Counts a weak reference: it keeps a file as {@link #retain} does, but the file may be absent. A store that never deletes ignores it. */
+    default void reserve(RunId run) {}
+
+    /** Ends a weak reference. */
+    default void unreserve(RunId run) {}
+
     /** Copies a range to the target if all of it is in memory. Otherwise it returns false, and the target's content is undefined. */
     boolean read(RunId run, int position, int length, long target);
 

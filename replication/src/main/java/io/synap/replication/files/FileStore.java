@@ -23,6 +23,17 @@ public interface FileStore {
 
     boolean exists(Path file) throws IOException;
 
+    default long size(Path file) throws IOException {
+        try (FileHandle handle = openForReading(file)) {
+            return handle.size();
+        }
+    }
+
+    /** Gives a file a further name, as a hard link. Returns false if the file system cannot do that for these paths. */
+    default boolean link(Path existing, Path name) throws IOException {
+        return false;
+    }
+
     /** The names of a directory's regular files, sorted. */
     List<String> list(Path directory) throws IOException;
 

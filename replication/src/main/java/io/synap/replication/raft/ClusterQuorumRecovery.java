@@ -199,6 +199,7 @@ public final class ClusterQuorumRecovery implements Closeable {
                 .change(own -> own.branched(
                         ReplicationHistoryId.random(random), logged, ReplicationHistory.Cause.REPAIR, clock.millis()));
         var _ = RaftLogTail.read(files, directory, logged, record -> {
+            data.runs().awaitRecoveryCapacity();
             replay(record);
             data.log().awaitCapacity(record.bytes());
             var _ = data.log().append(record);

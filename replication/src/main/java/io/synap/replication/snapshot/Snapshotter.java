@@ -11,10 +11,12 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.tiering.FileRunStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The shards are written one after another, each as of one sequence, to a file that gets its name only when it is
  * complete and durable. A snapshot is valid when the manifest lists it. It is listed only after the log is durable at
- * least as far, so a start never finds a snapshot that is ahead of the log. The previous snapshot is kept, with the log
+ * least as far, so a start never finds a snapshot that is ahead of the log. Its history files must be durable too. The previous snapshot is kept, with the log
  * after it. If a snapshot fails, for example because the disk is full, it is cancelled and reported, and the server
  * continues.
  */
@@ -54,6 +56,7 @@ public final class Snapshotter implements AutoCloseable {
     private volatile SnapshotOptions options;
     private final StateMachine machine;
     private final OperationLog log;
+    private final FileRunStore runs;
     private final ManifestStore manifest;
     private final Clock clock;
     private final RandomGenerator random;
@@ -61,7 +64,7 @@ public final class Snapshotter implements AutoCloseable {
     private final AtomicLong taken = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final AtomicLong polls = new AtomicLong();
-    private final Object logSynced = new Object();
+    private final SnapshotLogBarrier logBarrier;
 
     // Guarded by this.
     private final Queue<Task> tasks = new ArrayDeque<>();
@@ -75,10 +78,8 @@ public final class Snapshotter implements AutoCloseable {
     private long lastBytes;
 
     // Written by the snapshotter's thread.
-    private volatile boolean awaitingLog;
     private volatile @Nullable Throwable lastFailure;
     private volatile int failuresInARow;
-    private volatile Predicate<ShardSequenceVector> logged = sequences -> true;
     private volatile boolean running;
     private volatile long lastDurationNanos;
 
@@ -89,6 +90,7 @@ public final class Snapshotter implements AutoCloseable {
             SnapshotOptions options,
             StateMachine machine,
             OperationLog log,
+            FileRunStore runs,
             ManifestStore manifest,
             Clock clock,
             RandomGenerator random,
@@ -98,6 +100,8 @@ public final class Snapshotter implements AutoCloseable {
         this.options = options;
         this.machine = machine;
         this.log = log;
+        this.logBarrier = new SnapshotLogBarrier(log, this::isStopped);
+        this.runs = runs;
         this.manifest = manifest;
         this.clock = clock;
         this.random = random;
@@ -119,8 +123,8 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     public void start() {
-        log.onSynced(position -> wakeWhenSynced());
-        log.onFailure(failure -> wakeWhenSynced());
+        log.onSynced(position -> logBarrier.wake());
+        log.onFailure(failure -> logBarrier.wake());
         if (!log.isStepped()) {
             thread.start();
         }
@@ -128,6 +132,7 @@ public final class Snapshotter implements AutoCloseable {
 
     /** Does what is due, if anything is; only for a log without threads. */
     public void step() {
+        var _ = runs.step();
         Task task;
         synchronized (this) {
             task = tasks.poll();
@@ -202,7 +207,7 @@ public final class Snapshotter implements AutoCloseable {
             stopped = true;
             notifyAll();
         }
-        wakeWhenSynced();
+        logBarrier.wake();
         Threads.join(thread);
     }
 
@@ -211,7 +216,7 @@ public final class Snapshotter implements AutoCloseable {
      * does; but in a cluster the state can be ahead of the commit index, and no snapshot may show that.
      */
     public void setCommitCheck(Predicate<ShardSequenceVector> contained) {
-        logged = contained;
+        logBarrier.setCommitCheck(contained);
     }
 
     // --- The snapshotter's thread ---
@@ -264,8 +269,12 @@ public final class Snapshotter implements AutoCloseable {
     private boolean isDue() {
         long grown = log.storedBytes() - logBytesBefore;
         long retryNanos = RETRY_NANOS * Math.min(failuresInARow, RETRY_PAUSES_MAX);
+        long free = freeBytes();
+        List<SnapshotInfo> listed = manifest.manifest().snapshots();
+        runs.observeDisk(free, listed.isEmpty() ? 0 : listed.getFirst().bytes());
         return grown >= options.logBytes()
-                || freesDiskSpace(grown)
+                || freesDiskSpace(grown, free)
+                || (retryNanos == 0 && HistoryReclaimPolicy.isDue(runs, listed, nanos() - lastNanos, clock.millis()))
                 || (retryNanos > 0 && nanos() - lastNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedBefore
@@ -277,12 +286,11 @@ public final class Snapshotter implements AutoCloseable {
      * that a snapshot needs before it reaches the normal size. On a full disk, snapshots free space after data was
      * deleted. This takes two of them, because the log after the previous snapshot is kept.
      */
-    private boolean freesDiskSpace(long grown) {
+    private boolean freesDiskSpace(long grown, long free) {
         if (log.capacity() != LogCapacity.ENOUGH) {
             boolean changed = lastFailure == null || log.appended() != appendedBefore;
             return changed && nanos() - lastNanos >= FULL_PAUSE_NANOS;
         }
-        long free = freeBytes();
         return grown >= SMALL_LOG_BYTES && grown > free / 2 && lastBytes < free;
     }
 
@@ -346,18 +354,25 @@ public final class Snapshotter implements AutoCloseable {
         long number = nextNumber++;
         long takenMillis = clock.millis();
         Path aside = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);
+        if (runs.reclaimableBytes() > 0) {
+            // The present segment can contain removed events too, and only a finished one can be trimmed.
+            log.requestSegment();
+        }
+        long ticket = runs.beginSnapshot();
         SnapshotInfo info;
         try {
             info = writeTemporary(aside, number, takenMillis);
-            awaitOperations(info.sequences());
-            awaitLog(log.appended());
+            logBarrier.await(info.sequences());
+            runs.awaitDurable(ticket, this::isStopped);
             files.rename(aside, info.path(directory));
             files.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error e) {
             deleteQuietly(aside);
             throw e;
         }
-        retire(list(info));
+        StorageManifest listed = list(info);
+        runs.snapshotListed(ticket);
+        retire(listed);
         return info;
     }
 
@@ -402,55 +417,6 @@ public final class Snapshotter implements AutoCloseable {
                     throw e;
                 }
                 LOG.info("the image of shard {} is started again: {}", shard, e.getMessage());
-            }
-        }
-    }
-
-    /** Waits until the log contains everything that a snapshot shows. */
-    private void awaitOperations(ShardSequenceVector sequences) throws IOException {
-        try {
-            synchronized (logSynced) {
-                while (!logged.test(sequences)) {
-                    failIfStopped();
-                    logSynced.wait(POLL_MILLIS);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for operations", e);
-        }
-    }
-
-    /** Waits until the log is durable up to a position, whatever the policy. */
-    private void awaitLog(long position) throws IOException {
-        if (log.isStepped()) {
-            log.awaitSynced(position);
-            return;
-        }
-        synchronized (logSynced) {
-            awaitingLog = true;
-            log.requestSync();
-            try {
-                while (log.synced() < position) {
-                    if (log.failed()) {
-                        throw new IOException("the log failed", log.failure());
-                    }
-                    failIfStopped();
-                    logSynced.wait(POLL_MILLIS);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new IOException("interrupted while waiting for the log", e);
-            } finally {
-                awaitingLog = false;
-            }
-        }
-    }
-
-    private void wakeWhenSynced() {
-        if (awaitingLog) {
-            synchronized (logSynced) {
-                logSynced.notifyAll();
             }
         }
     }

@@ -57,6 +57,7 @@ final class MessageForger {
                 source.machine(),
                 source.log(),
                 source.snapshots(),
+                source.runs(),
                 wrong,
                 source.hashSeed());
     }

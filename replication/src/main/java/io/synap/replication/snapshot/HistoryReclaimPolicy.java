@@ -1,0 +1,30 @@
+package io.synap.replication.snapshot;
+
+import io.synap.replication.tiering.FileRunStore;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Decides whether a snapshot is taken so that released history files can be deleted, which takes two of them. No state. */
+final class HistoryReclaimPolicy {
+    private static final long URGENT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** How long removed events stay on the disk. The manifest has the times, so restarts do not extend it. */
+    private static final long AGE_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
+
+    private static final long LARGE_BYTES = 1L << 30;
+
+    private HistoryReclaimPolicy() {}
+
+    /** @param pauseNanos the time since the last attempt of a snapshot */
+    static boolean isDue(FileRunStore runs, List<SnapshotInfo> listed, long pauseNanos, long nowMillis) {
+        boolean urgent = runs.isReclaimUrgent();
+        long bytes = runs.reclaimableBytes();
+        if (bytes == 0 || pauseNanos < (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS)) {
+            return false;
+        }
+        return urgent
+                || listed.size() < 2
+                || Math.abs(nowMillis - listed.getLast().takenMillis()) >= AGE_MILLIS_MAX
+                || bytes >= Math.max(LARGE_BYTES, 2 * listed.getFirst().bytes());
+    }
+}

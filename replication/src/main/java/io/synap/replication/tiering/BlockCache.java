@@ -1,0 +1,143 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.tiering.RunFormat.BLOCK_BYTES;
+
+import io.synap.protocol.memory.MallocAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An LRU cache of uncompressed blocks in native memory. Thread-safe; its lock is never held during I/O.
+ *
+ * <p>Pinned blocks can exceed the capacity, up to {@link #pinnedBytesMax}. Otherwise an event larger than the cache could not be read,
+ * and requests that load more while they hold a pin could wait for each other.
+ */
+final class BlockCache {
+    record Key(RunId run, int block) {}
+
+    /** Guarded by the cache. */
+    static final class Block {
+        private final long address;
+        private final int length;
+        private int pins;
+
+        private Block(long address, int length) {
+            this.address = address;
+            this.length = length;
+        }
+    }
+
+    private static final long PINNED_BYTES_MAX = 256L << 20;
+
+    private final Map<Key, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
+    private long capacityBytes;
+    private int pinned;
+
+    BlockCache(long capacityBytes) {
+        this.capacityBytes = capacityBytes;
+    }
+
+    /** Copies a range if all its blocks are present. */
+    synchronized boolean read(RunId run, int position, int length, long target) {
+        for (int done = 0; done < length; ) {
+            Block block = blocks.get(new Key(run, (position + done) / BLOCK_BYTES));
+            int offset = (position + done) % BLOCK_BYTES;
+            int piece = Math.min(length - done, BLOCK_BYTES - offset);
+            if (block == null || offset + piece > block.length) {
+                return false;
+            }
+            RawMemory.copy(block.address + offset, target + done, piece);
+            done += piece;
+        }
+        return true;
+    }
+
+    synchronized boolean contains(Key key) {
+        return blocks.containsKey(key);
+    }
+
+    /** Null if the block is absent. */
+    synchronized @Nullable Block pin(Key key) {
+        Block block = blocks.get(key);
+        if (block != null && block.pins++ == 0) {
+            pinned++;
+        }
+        return block;
+    }
+
+    synchronized void unpin(Block block) {
+        if (--block.pins == 0) {
+            pinned--;
+            shrink();
+        }
+    }
+
+    /** Memory for a block, from the least recently used one if the cache is full. The caller inserts or frees it. */
+    long allocate() {
+        long address;
+        synchronized (this) {
+            address = bytes() + BLOCK_BYTES > capacityBytes ? evict() : 0;
+        }
+        return address != 0 ? address : MallocAllocator.resize(0, BLOCK_BYTES);
+    }
+
+    /** Takes over the memory from {@link #allocate}; returns the block, pinned. */
+    synchronized Block insert(Key key, long address, int length) {
+        Block present = pin(key);
+        if (present != null) {
+            MallocAllocator.free(address);
+            return present;
+        }
+        Block block = new Block(address, length);
+        block.pins = 1;
+        pinned++;
+        blocks.put(key, block);
+        return block;
+    }
+
+    synchronized long bytes() {
+        return (long) blocks.size() * BLOCK_BYTES;
+    }
+
+    synchronized long capacityBytes() {
+        return capacityBytes;
+    }
+
+    synchronized long pinnedBytes() {
+        return (long) pinned * BLOCK_BYTES;
+    }
+
+    synchronized long pinnedBytesMax() {
+        return Math.max(capacityBytes, PINNED_BYTES_MAX);
+    }
+
+    /** With 0, each block is freed as soon as it is not pinned. */
+    synchronized void resize(long bytes) {
+        capacityBytes = bytes;
+        shrink();
+    }
+
+    private void shrink() {
+        while (bytes() > capacityBytes && blocks.size() > pinned) {
+            MallocAllocator.free(evict());
+        }
+    }
+
+    /** Removes the least recently used block that is not pinned; returns its memory, or 0. */
+    private long evict() {
+        if (blocks.size() > pinned) {
+            for (Iterator<Block> each = blocks.values().iterator(); each.hasNext(); ) {
+                Block block = each.next();
+                if (block.pins == 0) {
+                    each.remove();
+                    return block.address;
+                }
+            }
+        }
+        return 0;
+    }
+}

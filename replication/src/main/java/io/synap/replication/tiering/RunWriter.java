@@ -1,0 +1,212 @@
+package io.synap.replication.tiering;
+
+import io.synap.protocol.tiering.RunId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that writes and deletes history files, and scans them for damage. Thread-safe. It starts at the first use; in stepped mode
+ * the owner calls {@link #step} instead.
+ */
+final class RunWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(RunWriter.class);
+    /** Also the delay after a failed write, and between two files of the scan. */
+    private static final long POLL_MILLIS = 1000;
+
+    private static final long SCAN_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** A thread whose disk hangs must not delay the shutdown. */
+    private static final Duration STOP_TIME_MAX = Duration.ofSeconds(2);
+
+    private final RunFolder folder;
+    private final RunTable table;
+    private final RunFiles files;
+    private final RunBufferPool buffers;
+    private final Runnable onProgress;
+    private final boolean stepped;
+    private final LongSupplier nanos;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private volatile @Nullable Thread thread;
+    private volatile long freeBytes = Long.MAX_VALUE;
+
+    // Owned by the thread.
+    private final Queue<RunId> scan = new ArrayDeque<>();
+    private final Queue<RunId> recheck = new ArrayDeque<>();
+    private long scanDueNanos;
+    private long recheckDueNanos;
+    private long tickDueNanos;
+    private long writesAtTick;
+    private boolean hasUnsyncedDeletions;
+
+    RunWriter(
+            RunFolder folder,
+            RunTable table,
+            RunFiles files,
+            RunBufferPool buffers,
+            Runnable onProgress,
+            boolean stepped,
+            LongSupplier nanos) {
+        this.folder = folder;
+        this.table = table;
+        this.files = files;
+        this.buffers = buffers;
+        this.onProgress = onProgress;
+        this.stepped = stepped;
+        this.nanos = nanos;
+        this.tickDueNanos = nanos.getAsLong();
+        this.scanDueNanos = tickDueNanos + RECHECK_NANOS;
+        this.recheckDueNanos = scanDueNanos;
+    }
+
+    void start() {
+        if (!started.get() && started.compareAndSet(false, true) && !stepped) {
+            thread = Thread.ofPlatform().name("synap-history-writer").daemon().start(this::run);
+        }
+    }
+
+    long freeBytes() {
+        return freeBytes;
+    }
+
+    /** Takes the free space of the data directory, until the thread measures that of the history's folder. */
+    void observeFreeBytes(long bytes) {
+        if (!started.get()) {
+            freeBytes = bytes;
+        }
+    }
+
+    /** Writes and deletes at most one file each; returns whether anything was done. */
+    boolean step() {
+        if (!started.get()) {
+            return false;
+        }
+        boolean deleted = deleteNext();
+        boolean wrote = writeNext();
+        if (deleted || wrote) {
+            measureDisk();
+            onProgress.run();
+        }
+        tick();
+        return deleted || wrote;
+    }
+
+    /** The table must be closed. */
+    void awaitStop() {
+        Thread running = thread;
+        try {
+            if (running != null && !running.join(STOP_TIME_MAX)) {
+                LOG.warn(
+                        "the disk of {} does not respond; the log has the events that were not written", folder.path());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run() {
+        while (!table.isClosed()) {
+            long signals = table.signals();
+            boolean worked = false;
+            try {
+                worked = step();
+            } catch (RuntimeException | Error e) {
+                // The thread must continue: without it, no snapshot could be taken.
+                LOG.error("the history writer failed, and continues", e);
+            }
+            try {
+                if (!worked) {
+                    table.awaitSignal(signals, POLL_MILLIS);
+                }
+            } catch (InterruptedException e) {
+                LOG.warn("the history writer was interrupted, and continues", e);
+            }
+        }
+    }
+
+    private boolean writeNext() {
+        StoredRun run = table.nextUnwritten();
+        if (run == null) {
+            return false;
+        }
+        boolean wasFailing = table.isFailing();
+        try {
+            files.write(run);
+            if (wasFailing) {
+                LOG.info("history files can be written again");
+            }
+            return true;
+        } catch (IOException e) {
+            IOException failure = folder.named(run.id, e);
+            if (!wasFailing && !table.isClosed()) {
+                LOG.error(
+                        "a history file cannot be written; its events stay in memory and in the log: {}",
+                        failure.getMessage());
+            }
+            table.writeFailed(run, failure);
+            onProgress.run();
+            return false;
+        } finally {
+            table.unpin(run);
+        }
+    }
+
+    private boolean deleteNext() {
+        if (files.deleteNext()) {
+            hasUnsyncedDeletions = true;
+            return true;
+        }
+        if (hasUnsyncedDeletions) {
+            hasUnsyncedDeletions = false;
+            try {
+                folder.sync();
+            } catch (IOException e) {
+                LOG.warn("deleted files in {} can return after a power cut", folder.path(), e);
+            }
+        }
+        return false;
+    }
+
+    /** The work of each second. */
+    private void tick() {
+        long now = nanos.getAsLong();
+        if (now - tickDueNanos < 0) {
+            return;
+        }
+        tickDueNanos = now + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
+        measureDisk();
+        if (writesAtTick == table.finishedWrites()) {
+            buffers.clear();
+        }
+        writesAtTick = table.finishedWrites();
+        if (recheck.isEmpty() && now - recheckDueNanos >= 0) {
+            recheckDueNanos = now + RECHECK_NANOS;
+            recheck.addAll(table.unavailable());
+        }
+        if (scan.isEmpty() && now - scanDueNanos >= 0) {
+            scanDueNanos = now + SCAN_NANOS;
+            scan.addAll(table.select(run -> run.hasFile && run.references > 0));
+        }
+        for (Queue<RunId> queue : List.of(recheck, scan)) {
+            if (!queue.isEmpty()) {
+                files.scan(queue.remove());
+            }
+        }
+    }
+
+    private void measureDisk() {
+        try {
+            freeBytes = folder.freeBytes();
+        } catch (IOException e) {
+            LOG.debug("the free space of {} is not known", folder.path(), e);
+        }
+    }
+}
