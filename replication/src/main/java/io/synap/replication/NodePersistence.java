@@ -76,9 +76,9 @@ public final class NodePersistence implements AutoCloseable {
         this.snapshots = new Snapshotter(
                 files, directory, options.snapshots(), machine, log, runs, manifest, clock, random, logBytes);
         this.watch = files.watch(directory, log::checkDirectory);
+        runs.recovered();
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
-        runs.reportUnavailable();
     }
 
     /**
@@ -216,6 +216,7 @@ public final class NodePersistence implements AutoCloseable {
             log.close();
             long last = log.storedEnd().segment();
             manifest.change(m -> m.withSegmentAtLeast(last));
+            runs.storeRequired();
         }
     }
 }

@@ -1,8 +1,10 @@
 package io.synap.replication.backup;
 
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.clock.PersistedClock;
+import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
 import io.synap.replication.doctor.RepairPlan;
@@ -17,20 +19,30 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.tiering.RequiredRunsFile;
+import io.synap.replication.tiering.RunFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /** Copies the files of a manifest into an empty directory and verifies them. Confined to one thread. */
 final class BackupCopyJob {
     /** Further files that the next start needs. */
-    private static final List<String> EXTRA_FILES = List.of(PersistedClock.NAME, FeatureLevelFile.NAME);
+    private static final List<String> EXTRA_FILES =
+            List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredRunsFile.NAME);
 
     private final FileStore files;
     private final Path source;
     private final Path target;
+    private final RunFolder sourceRuns;
+    private final RunFolder targetRuns;
+    private final List<String> warnings = new ArrayList<>();
     private int count;
     private long bytes;
 
@@ -38,11 +50,14 @@ final class BackupCopyJob {
         this.files = files;
         this.source = source;
         this.target = target;
+        this.sourceRuns = new RunFolder(files, source);
+        this.targetRuns = new RunFolder(files, target);
     }
 
-    /** Copies snapshots and log segments; the log is copied up to {@code end}. */
+    /** Copies snapshots, log segments and history files; the log is copied up to {@code end}. */
     BackupReport run(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
         copy(manifest, segments, end);
+        copyHistory(_ -> true);
         return finish(manifest);
     }
 
@@ -65,6 +80,52 @@ final class BackupCopyJob {
         }
     }
 
+    /**
+     * The second step of {@link #run}: links or copies history files, and verifies them. One that the source has lost is a warning, because
+     * it must not prevent every backup of the other data.
+     */
+    void copyHistory(Predicate<RunId> needed) throws IOException {
+        Set<RunId> present = new LinkedHashSet<>(sourceRuns.list());
+        present.removeIf(needed.negate());
+        if (!present.isEmpty()) {
+            files.createDirectories(targetRuns.path());
+            for (RunId run : present) {
+                copyRun(run);
+            }
+            targetRuns.sync();
+        }
+        try {
+            RequiredRunsFile.read(files, target).stream()
+                    .filter(run -> !present.contains(run))
+                    .forEach(run -> warnOfLoss(sourceRuns.path(run) + " is missing"));
+        } catch (CorruptDataException e) {
+            warnings.add("it is unknown whether history files are missing: " + e.describe());
+        }
+    }
+
+    private void copyRun(RunId run) throws IOException {
+        Path from = sourceRuns.path(run);
+        Path to = targetRuns.path(run);
+        // A history file is never changed, only replaced, so a link is as good as a copy on the same disk.
+        bytes += files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
+        count++;
+        try {
+            var _ = targetRuns.verify(run);
+        } catch (IOException ofCopy) {
+            try {
+                var _ = sourceRuns.verify(run);
+            } catch (CorruptDataException ofSource) {
+                warnOfLoss(ofSource.describe());
+                return;
+            }
+            throw ofCopy;
+        }
+    }
+
+    private void warnOfLoss(String problem) {
+        warnings.add("the copy lacks sealed events: " + problem);
+    }
+
     /** Counts the segments after this one, which the caller has added to the copy. */
     void countAfter(long segment) throws IOException {
         List<LiveWalSegment> added = WalFiles.starts(files, target).stream()
@@ -81,7 +142,7 @@ final class BackupCopyJob {
         RepairPlan content = verified(target, doctor(files).examineUnfinished(target));
         files.delete(unfinished());
         files.syncDirectory(target);
-        return new BackupReport(target, content.kept(), count, bytes, List.of());
+        return new BackupReport(target, content.kept(), count, bytes, List.copyOf(warnings));
     }
 
     /** Reads a directory that is not in use, and fails unless everything is valid. */
@@ -110,6 +171,12 @@ final class BackupCopyJob {
             } else if (!name.equals(NodePersistence.LOCK) && !name.equals(DataDirectory.UNFINISHED)) {
                 throw new IOException(target + " is not empty: it contains " + name);
             }
+        }
+        for (RunId run : targetRuns.list()) {
+            if (!again) {
+                throw new IOException(target + " is not empty: it contains " + targetRuns.path(run));
+            }
+            files.delete(targetRuns.path(run));
         }
         if (!again) {
             files.create(unfinished()).close();

@@ -1,5 +1,7 @@
 package io.synap.replication.backup;
 
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunStore;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.doctor.RepairPlan;
@@ -20,25 +22,37 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
 /**
- * Copies a data directory to another folder: the newest snapshot and the log after it. Operations on several shards are
+ * Copies a data directory to another folder: the newest snapshot, the log after it, and their history files. Operations on several shards are
  * included completely or not at all. Thread-safe, no state. The copy is read again to verify it.
  */
 public final class BackupCreator {
+    /** @param runs what the copied snapshot and log can refer to */
+    private record Copied(StorageManifest manifest, Set<RunId> runs) {}
+
     private BackupCreator() {}
 
     /** Backs up a running server. It takes a new snapshot first, and waits for it. */
     public static BackupReport create(NodePersistence persistence, FileStore files, Path target) throws IOException {
         await(persistence.snapshots().snapshotNow());
-        // Nothing is deleted between snapshots, so the files in the manifest stay.
-        return await(persistence.snapshots().between(() -> copyRunning(persistence, files, target)));
+        BackupCopyJob job = new BackupCopyJob(files, persistence.directory(), target);
+        // One at a time: another backup into the same folder would take this one for an interrupted one.
+        synchronized (persistence) {
+            try (RunStore.Pin _ = persistence.runs().holdAll()) {
+                // Nothing is deleted between snapshots, so the files in the manifest stay.
+                Copied copied = await(persistence.snapshots().between(() -> copyRunning(persistence, job)));
+                // This can take hours, so snapshots continue meanwhile.
+                job.copyHistory(copied.runs()::contains);
+                return job.finish(copied.manifest());
+            }
+        }
     }
 
-    private static BackupReport copyRunning(NodePersistence persistence, FileStore files, Path target)
-            throws IOException {
+    private static Copied copyRunning(NodePersistence persistence, BackupCopyJob job) throws IOException {
         StorageManifest manifest = persistence.manifest().manifest();
         SnapshotInfo newest = manifest.snapshots().getFirst();
         WalPosition end = persistence.log().storedSynced();
@@ -47,13 +61,11 @@ public final class BackupCreator {
             // The segment that starts at the snapshot is not durable yet.
             segments = List.of(end.segment());
         }
-        return new BackupCopyJob(files, persistence.directory(), target)
-                .run(
-                        manifest.withSnapshots(List.of(newest))
-                                .withSegmentAtLeast(end.segment())
-                                .copied(),
-                        segments,
-                        end);
+        StorageManifest copied = manifest.withSnapshots(List.of(newest))
+                .withSegmentAtLeast(end.segment())
+                .copied();
+        job.copy(copied, segments, end);
+        return new Copied(copied, Set.copyOf(persistence.runs().sinceNewestSnapshot()));
     }
 
     /** Backs up the data directory of a stopped server; that of a cluster's member with its {@link RaftLogTail}. */
@@ -75,6 +87,7 @@ public final class BackupCreator {
                     .toList();
             BackupCopyJob job = new BackupCopyJob(files, directory, target);
             job.copy(manifest, segments, plan.end());
+            job.copyHistory(_ -> true);
             if (!withTail) {
                 return job.finish(manifest);
             }

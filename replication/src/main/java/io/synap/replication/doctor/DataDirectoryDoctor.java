@@ -1,5 +1,6 @@
 package io.synap.replication.doctor;
 
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
@@ -12,6 +13,7 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.tiering.RunFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,11 +42,11 @@ public final class DataDirectoryDoctor {
      */
     public IntegrityReport examine(Path directory) throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            return examineUnlocked(directory);
+            return examineUnlocked(directory).with(new HistoryChecker(files, directory).examine());
         }
     }
 
-    /** Checks a directory that no server can use, such as a backup. */
+    /** Checks a directory that no server can use, such as a backup, without its history files. */
     public IntegrityReport examineUnlocked(Path directory) throws IOException {
         DataDirectory.refuseUnfinished(directory, files);
         return examineUnfinished(directory);
@@ -66,12 +68,29 @@ public final class DataDirectoryDoctor {
             DataDirectory.refuseUnfinished(directory, files);
             IntegrityChecker examiner = new IntegrityChecker(files, directory);
             IntegrityReport examination = examiner.examine();
-            if (!examination.isDamaged()) {
-                return examination;
+            HistoryChecker history = new HistoryChecker(files, directory);
+            List<IntegrityFinding> ofHistory = history.examine();
+            if (examination.isDamaged()) {
+                executePlan(directory, examination.plan(), examiner.manifest());
             }
-            executePlan(directory, examination.plan(), examiner.manifest());
-            return examination;
+            quarantineHistory(directory, history.replaceable());
+            return examination.with(ofHistory);
         }
+    }
+
+    private void quarantineHistory(Path directory, List<RunId> runs) throws IOException {
+        if (runs.isEmpty()) {
+            return;
+        }
+        RunFolder folder = new RunFolder(files, directory);
+        Path aside = emptyFolder(directory);
+        for (RunId run : runs) {
+            // A copy, because the history can be on another file system.
+            FileCopy.copy(files, folder.path(run), aside.resolve(run.toString()), Long.MAX_VALUE);
+            files.syncDirectory(aside);
+            files.delete(folder.path(run));
+        }
+        folder.sync();
     }
 
     private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> before) throws IOException {
@@ -96,6 +115,7 @@ public final class DataDirectoryDoctor {
 
     private void quarantine(Path directory, RepairPlan plan) throws IOException {
         Path aside = emptyFolder(directory);
+        new RunFolder(files, directory).linkInto(aside);
         String base = plan.base().map(SnapshotInfo::fileName).orElse("");
         for (String name : SnapshotFiles.list(files, directory)) {
             if (!name.equals(base)) {

@@ -9,6 +9,10 @@ public record IntegrityFinding(Severity severity, String text) {
         /** The server starts, but data that was not durable yet is lost. */
         WARNING,
         /** The server refuses to start, or an older snapshot kept for recovery is damaged. */
-        DAMAGE
+        DAMAGE,
+        /** The server starts, but a history file that it needs is missing or damaged. No repair can restore it. */
+        LOSS,
+        /** The server starts. A history file is damaged that is not needed, or that the log can replace after a repair. */
+        STALE
     }
 }

@@ -4,12 +4,32 @@ import io.synap.protocol.HashSlots;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.history.ShardSequenceVector;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The problems found in a data directory, and what a repair would do. Immutable. */
 public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) {
     /** Whether the server would refuse to start, or an older snapshot kept for recovery is damaged. */
     public boolean isDamaged() {
-        return findings.stream().anyMatch(finding -> finding.severity() == Severity.DAMAGE);
+        return has(Severity.DAMAGE);
+    }
+
+    /** Whether a repair changes anything. */
+    public boolean isRepairable() {
+        return isDamaged() || has(Severity.STALE);
+    }
+
+    /** Whether sealed events are unreadable, also after a repair. */
+    public boolean lacksHistory() {
+        return has(Severity.LOSS);
+    }
+
+    IntegrityReport with(List<IntegrityFinding> more) {
+        return new IntegrityReport(
+                Stream.concat(findings.stream(), more.stream()).toList(), plan);
+    }
+
+    private boolean has(Severity severity) {
+        return findings.stream().anyMatch(finding -> finding.severity() == severity);
     }
 
     /** A description in several lines. */
@@ -20,7 +40,17 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
         }
         if (isDamaged()) {
             text.append(describePlan(plan));
-        } else {
+        }
+        if (has(Severity.STALE)) {
+            text.append("A repair moves STALE files aside. The next start writes those that it needs from the log.\n");
+        }
+        if (lacksHistory()) {
+            text.append("""
+                A repair cannot restore a LOSS. The server starts, and reads of the lost events fail.
+                A cluster member or a replica fetches the file. Otherwise copy the file of that name from a
+                backup or another copy of the data, or trim the events.
+                """);
+        } else if (!isRepairable()) {
             text.append("Nothing to repair.\n");
         }
         return text.toString();

@@ -15,6 +15,8 @@ import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
+import io.synap.replication.tiering.RequiredRunsFile;
+import io.synap.replication.tiering.RunFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -165,6 +167,9 @@ public final class FullSyncReceiver implements Closeable {
             Path aside = directory.resolve(
                     ChecksummedTextFile.read(files, folder.resolve(COMPLETE)).strip());
             files.createDirectories(aside);
+            if (directory.relativize(aside).toString().startsWith(DAMAGED)) {
+                new RunFolder(files, directory).linkInto(aside);
+            }
             for (String name : files.list(directory)) {
                 if (isData(name)) {
                     files.rename(directory.resolve(name), aside.resolve(name));
@@ -192,6 +197,7 @@ public final class FullSyncReceiver implements Closeable {
         return name.equals(ManifestFile.NAME)
                 || name.equals(PersistedClock.NAME)
                 || name.equals(HashSeed.NAME)
+                || name.equals(RequiredRunsFile.NAME)
                 || WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name);
     }

@@ -8,6 +8,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.snapshot.ManifestFile;
+import io.synap.replication.tiering.RunFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,6 +91,7 @@ public final class MemberDataQuarantine {
                     .toList());
             Path quarantine = directory.resolve(FullSyncReceiver.DAMAGED + clock.millis());
             files.createDirectories(quarantine);
+            new RunFolder(files, directory).linkInto(quarantine);
             for (String name : names) {
                 if (files.exists(directory.resolve(name))) {
                     files.rename(directory.resolve(name), quarantine.resolve(name));

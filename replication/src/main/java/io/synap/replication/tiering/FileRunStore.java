@@ -95,7 +95,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
 
     @Override
     public void add(RunId run, int length, LongConsumer content) {
-        if (table.has(run)) {
+        if (table.addIfPresent(run)) {
             return;
         }
         RunBufferPool.Buffer buffer = buffers.take(length);
@@ -359,7 +359,9 @@ public final class FileRunStore implements RunStore, AutoCloseable {
      * @throws IOException if one cannot be written, if the disk does not respond, or if the caller has stopped
      */
     public void awaitDurable(long ticket, BooleanSupplier stopped) throws IOException {
+        table.imagesWritten();
         awaitWritten(run -> run.isNeededFrom(ticket), stopped);
+        folder.writeRequired(table.required());
     }
 
     private void awaitWritten(Predicate<StoredRun> wanted, BooleanSupplier stopped) throws IOException {
@@ -408,8 +410,9 @@ public final class FileRunStore implements RunStore, AutoCloseable {
 
     // --- Life cycle ---
 
-    /** Logs the files that the recovered state lacks. */
-    public void reportUnavailable() {
+    /** Ends the recovery, and logs the files that the state lacks. */
+    public void recovered() {
+        storeRequired();
         List<RunId> missing = unavailable();
         if (!missing.isEmpty()) {
             LOG.error(
@@ -418,6 +421,16 @@ public final class FileRunStore implements RunStore, AutoCloseable {
                     missing.size(),
                     folder.path(),
                     missing.subList(0, Math.min(missing.size(), REPORTED_MAX)));
+        }
+    }
+
+    /** Updates the {@link RequiredRunsFile}, while no snapshot is taken. It is not on the history's disk. */
+    public void storeRequired() {
+        try {
+            folder.writeRequired(table.required());
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} is outdated, so doctor may not find a missing file: {}", RequiredRunsFile.NAME, e.getMessage());
         }
     }
 

@@ -7,11 +7,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The folder with the history files of a data directory. It exists from the first file on. Thread-safe. */
 public final class RunFolder {
     public static final String NAME = "history";
 
+    private static final Logger LOG = LoggerFactory.getLogger(RunFolder.class);
     private static final String WRITING_SUFFIX = ".writing";
     /** A thread of a closed store can still be writing the same run, if its disk hung. */
     private static final AtomicLong TEMPORARY_FILES = new AtomicLong();
@@ -42,21 +45,45 @@ public final class RunFolder {
     /**
      * Reads the whole file of a run; returns its size.
      *
-     * @param length what the content must have; negative if that is unknown
      * @throws IOException with the file's name, if it is missing, damaged or unreadable
      */
-    public long verify(RunId run, int length) throws IOException {
+    public long verify(RunId run) throws IOException {
+        return verify(run, StoredRun.UNKNOWN);
+    }
+
+    /**
+     * Gives a directory with quarantined data hard links to all files, because the server deletes those that its own data does not need.
+     * The folder itself stays, so that a full sync need not transfer them again.
+     */
+    public void linkInto(Path quarantine) throws IOException {
+        List<RunId> runs = list();
+        if (runs.isEmpty()) {
+            return;
+        }
+        RunFolder target = new RunFolder(files, quarantine);
+        files.createDirectories(target.path());
+        for (RunId run : runs) {
+            if (!files.exists(target.path(run)) && !files.link(path(run), target.path(run))) {
+                LOG.warn("{} lacks its history files, because those in {} cannot be linked", quarantine, folder);
+                break;
+            }
+        }
+        target.sync();
+    }
+
+    public void sync() throws IOException {
+        files.syncDirectory(folder);
+    }
+
+    void writeRequired(List<RunId> runs) throws IOException {
+        RequiredRunsFile.write(files, directory, runs);
+    }
+
+    long verify(RunId run, int length) throws IOException {
         try {
             return verify(path(run), run, length);
         } catch (IOException e) {
             throw named(run, e);
-        }
-    }
-
-    /** Deletes all history files. */
-    public void clear() throws IOException {
-        for (RunId run : list()) {
-            files.delete(path(run));
         }
     }
 
@@ -101,10 +128,6 @@ public final class RunFolder {
 
     long freeBytes() throws IOException {
         return files.freeBytes(files.exists(folder) ? folder : directory);
-    }
-
-    void sync() throws IOException {
-        files.syncDirectory(folder);
     }
 
     private List<String> names() throws IOException {

@@ -59,14 +59,18 @@ final class RunTable {
 
     // --- Adding and reading ---
 
-    /** Whether the run has an intact file or will get one. */
-    synchronized boolean has(RunId id) {
+    /** Records that an operation adds a run, if that has an intact file or will get one already; returns whether it has. */
+    synchronized boolean addIfPresent(RunId id) {
         StoredRun run = runs.get(id);
-        return run != null && (run.unwritten || run.isStored());
+        if (run == null || !(run.unwritten || run.isStored())) {
+            return false;
+        }
+        run.addedByReplay = true;
+        return true;
     }
 
     synchronized void add(RunId id, int length, RunBufferPool.Buffer content) {
-        if (closed || has(id) || run(id).content != null) {
+        if (closed || addIfPresent(id) || run(id).content != null) {
             buffers.give(content);
             return;
         }
@@ -76,21 +80,22 @@ final class RunTable {
     }
 
     synchronized void addErased(RunId id, RunId source, int length, List<RunRange> erased) {
-        if (closed || has(id)) {
-            return;
-        }
-        StoredRun run = run(id);
         StoredRun from = run(source);
-        from.holds++;
+        from.readByReplay = true;
+        if (!closed && !addIfPresent(id)) {
+            StoredRun run = run(id);
+            from.holds++;
+            run.source = from;
+            run.erased = List.copyOf(erased);
+            enqueue(run, length);
+        }
         settle(from);
-        run.source = from;
-        run.erased = List.copyOf(erased);
-        enqueue(run, length);
     }
 
     private void enqueue(StoredRun run, int length) {
         run.length = length;
         run.unwritten = true;
+        run.addedByReplay = true;
         run.releasedAt = begun;
         unwritten.add(run);
         unwrittenBytes.addAndGet(length);
@@ -287,6 +292,19 @@ final class RunTable {
 
     synchronized long beginSnapshot() {
         return ++begun;
+    }
+
+    /** Records that a snapshot has read all shards, so that replay may not repeat the operations so far. */
+    synchronized void imagesWritten() {
+        for (StoredRun run : runs.values()) {
+            run.addedByReplay = false;
+            run.readByReplay = false;
+        }
+    }
+
+    /** See {@link RequiredRunsFile}. */
+    synchronized List<RunId> required() {
+        return select(run -> (run.references > 0 || run.readByReplay) && !run.addedByReplay && !run.unwritten);
     }
 
     synchronized void snapshotListed(long ticket) {

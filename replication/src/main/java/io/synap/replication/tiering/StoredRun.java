@@ -33,6 +33,10 @@ final class StoredRun {
     @Nullable
     IOException writeFailure;
 
+    // What replay does after the last snapshot.
+    boolean addedByReplay;
+    boolean readByReplay;
+
     // What prevents its deletion.
     int references;
     int reservations;

@@ -199,12 +199,11 @@ final class BackupCommand implements Callable<Integer> {
         if (!Files.exists(folder)) {
             return;
         }
-        try (var files = Files.list(folder)) {
-            for (Path file : files.toList()) {
+        try (var files = Files.walk(folder)) {
+            for (Path file : files.toList().reversed()) {
                 Files.delete(file);
             }
         }
-        Files.delete(folder);
         Path all = folder.resolveSibling("");
         try (var others = Files.list(all)) {
             if (others.findAny().isEmpty()) {

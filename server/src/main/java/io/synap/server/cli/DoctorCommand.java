@@ -41,10 +41,10 @@ final class DoctorCommand implements Callable<Integer> {
                 new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
         IntegrityReport found = repair ? doctor.repair(directory) : doctor.examine(directory);
         System.out.println(found.describe());
-        if (repair && found.isDamaged()) {
-            System.out.println("repaired.");
+        if (repair && found.isRepairable()) {
+            System.out.println(found.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
-        return found.isDamaged() && !repair ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
+        return found.lacksHistory() || (found.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

@@ -1,5 +1,6 @@
 package io.synap.server.cli;
 
+import io.synap.replication.backup.BackupReport;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
 import java.nio.file.Path;
@@ -25,13 +26,10 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         DataDirectoryChecks.refuseForeign(backup);
-        System.out.println(BackupRestorer.restore(
-                        backup,
-                        options.load().persistence().dir(),
-                        new DiskFileStore(),
-                        Clock.systemUTC(),
-                        new SecureRandom())
-                .describe());
+        BackupReport report = BackupRestorer.restore(
+                backup, options.load().persistence().dir(), new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
+        System.out.println(report.describe());
+        report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
         return ServerExitCodes.OK;
     }
 }

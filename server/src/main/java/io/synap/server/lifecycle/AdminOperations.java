@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,9 +134,12 @@ final class AdminOperations {
     /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */
     String describe(BackupReport report) {
         LeaderTracker cluster = storage.node().leadership();
+        String message = report.warnings().stream()
+                .map(each -> "\n" + BackupReport.WARNING + each)
+                .collect(Collectors.joining("", report.describe(), ""));
         return cluster == null || storage.node().role() == ReplicationRole.PRIMARY || cluster.hasLeaderContact()
-                ? report.describe()
-                : report.describe() + "\n" + BackupReport.WARNING
+                ? message
+                : message + "\n" + BackupReport.WARNING
                         + "this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
                         + " its folder";
     }
