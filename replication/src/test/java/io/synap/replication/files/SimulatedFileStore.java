@@ -43,6 +43,7 @@ public final class SimulatedFileStore implements FileStore {
     private Predicate<Path> lastingFiles = path -> false;
     private long writesUntilCut = Long.MAX_VALUE;
     private long writes;
+    private boolean syncsSeparately;
 
     @Override
     public synchronized FileHandle create(Path file) throws IOException {
@@ -111,6 +112,13 @@ public final class SimulatedFileStore implements FileStore {
     }
 
     @Override
+    public synchronized boolean link(Path existing, Path name) throws IOException {
+        countWrite();
+        rename(name, find(existing), true);
+        return true;
+    }
+
+    @Override
     public synchronized void delete(Path file) throws IOException {
         countWrite();
         SimulatedFile.Content content = find(file);
@@ -129,8 +137,10 @@ public final class SimulatedFileStore implements FileStore {
         if (failingSyncs.test(directory)) {
             throw new IOException("simulated fsync failure of " + directory);
         }
-        unsyncedNames.forEach(change -> apply(change, durableNames));
-        unsyncedNames.clear();
+        Predicate<NameChange> synced =
+                change -> !syncsSeparately || directory.equals(change.name().getParent());
+        unsyncedNames.stream().filter(synced).forEach(change -> apply(change, durableNames));
+        unsyncedNames.removeIf(synced);
     }
 
     private static void apply(NameChange change, Map<Path, SimulatedFile.Content> target) {
@@ -168,6 +178,12 @@ public final class SimulatedFileStore implements FileStore {
     }
 
     // --- Faults ---
+
+    /** From now on, the sync of a directory makes only its own names durable. */
+    public synchronized SimulatedFileStore syncingDirectoriesSeparately() {
+        syncsSeparately = true;
+        return this;
+    }
 
     /** After this many more bytes, the disk is full. */
     public synchronized void fillUpAfter(long bytes) {

@@ -1,0 +1,233 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static io.synap.replication.tiering.RunFormat.BLOCK_BYTES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunRange;
+import io.synap.protocol.tiering.RunStore;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.SimulatedFileStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The cache, backpressure and transfers of the store, without an engine. */
+class FileRunStoreTest {
+    private static final RunId RUN = new RunId(1, 1);
+    private static final RunId REWRITTEN = new RunId(1, 2);
+    private static final byte[] CONTENT = content(20 * BLOCK_BYTES + 17);
+
+    @Test
+    void threadsReadRangesThatAreLargerThanTheCache(@TempDir Path directory) throws IOException {
+        try (FileRunStore store = open(new DiskFileStore(), directory, BLOCK_BYTES, false)) {
+            add(store, RUN);
+            awaitTrue(() -> store.isStored(RUN));
+
+            IntStream.range(0, 200).parallel().forEach(seed -> {
+                Random random = new Random(seed);
+                int position = random.nextInt(CONTENT.length);
+                int length = random.nextInt(CONTENT.length - position + 1);
+                assertThat(Arrays.equals(
+                                load(store, RUN, position, length), 0, length, CONTENT, position, position + length))
+                        .as("seed %d", seed)
+                        .isTrue();
+            });
+            awaitTrue(() -> store.stats().cacheBytes() <= BLOCK_BYTES);
+            assertThat(store.stats().diskBytes())
+                    .isEqualTo(Files.size(store.path(RUN)))
+                    .isLessThan(CONTENT.length);
+        }
+    }
+
+    @Test
+    void aSequentialReadLoadsAheadAndARandomOneDoesNot() throws IOException {
+        try (FileRunStore store = stepped(new SimulatedFileStore(), 64 << 20)) {
+            add(store, RUN);
+            var _ = store.step();
+
+            load(store, RUN, 10 * BLOCK_BYTES, 100);
+            assertThat(store.stats().cacheBytes()).isEqualTo(BLOCK_BYTES);
+            load(store, RUN, 11 * BLOCK_BYTES, 100);
+            assertThat(read(store, RUN, CONTENT.length - 100, 100)).endsWith(CONTENT[CONTENT.length - 1]);
+        }
+    }
+
+    @Test
+    void aPinOutlastsTheWritingOfARunAndOfItsRewrite() throws IOException {
+        try (FileRunStore store = stepped(new SimulatedFileStore(), 0)) {
+            add(store, RUN);
+            try (RunStore.Pin _ = pin(store, RUN, 0, 100)) {
+                var _ = store.step();
+                assertThat(read(store, RUN, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
+            }
+            store.addErased(
+                    REWRITTEN,
+                    RUN,
+                    CONTENT.length,
+                    List.of(new RunRange(RUN, 200, 3 * BLOCK_BYTES), new RunRange(RUN, 3 * BLOCK_BYTES + 300, 5)));
+            try (RunStore.Pin _ = pin(store, REWRITTEN, 0, 100)) {
+                var _ = store.step();
+                assertThat(store.isStored(REWRITTEN)).isTrue();
+                assertThat(read(store, REWRITTEN, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
+            }
+
+            byte[] erased = CONTENT.clone();
+            Arrays.fill(erased, 200, 200 + 3 * BLOCK_BYTES, (byte) 0);
+            Arrays.fill(erased, 3 * BLOCK_BYTES + 300, 3 * BLOCK_BYTES + 305, (byte) 0);
+            assertThat(Arrays.mismatch(load(store, REWRITTEN, 0, erased.length), erased))
+                    .isEqualTo(-1);
+            assertThat(store.stats().cacheBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aLoadAboveTheLimitOfPinsIsRefusedWithTheSetting() throws IOException {
+        try (FileRunStore store = stepped(new SimulatedFileStore(), 0)) {
+            assertThatThrownBy(() -> pin(store, RUN, 0, 300 << 20)).hasMessageContaining("cache_bytes");
+        }
+    }
+
+    @Test
+    void replayWaitsForTheWriterButNotForAFullDisk() throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
+        try (FileRunStore store = stepped(files, 0)) {
+            int length = (int) FileRunStore.UNWRITTEN_BYTES_MAX;
+            store.add(RUN, length, address -> RawMemory.fill(address, length, (byte) 1));
+            AtomicBoolean woken = new AtomicBoolean();
+            store.whenReplayCapacity(() -> woken.set(true));
+            assertThat(woken).isFalse();
+
+            files.fillUpFor(_ -> true);
+            store.awaitRecoveryCapacity();
+            assertThat(woken).isTrue();
+            assertThat(store.hasCapacity()).isFalse();
+
+            files.fillUpFor(_ -> false);
+            var _ = store.step();
+            assertThat(store.hasCapacity()).isTrue();
+        }
+    }
+
+    @Test
+    void loadsShareOneRepairAndOnlyAnIntactFileIsAccepted() throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
+        try (FileRunStore sender = stepped(new SimulatedFileStore(), 0);
+                FileRunStore store = stepped(files, 0)) {
+            add(sender, RUN);
+            byte[] file;
+            try (OutgoingRun outgoing = sender.send(RUN)) {
+                file = new byte[(int) outgoing.size()];
+                assertThat(outgoing.read(0, file, 0, file.length)).isEqualTo(file.length);
+            }
+            AtomicInteger repairs = new AtomicInteger();
+            CompletableFuture<Void> repaired = new CompletableFuture<>();
+            store.useRepair(_ -> {
+                repairs.incrementAndGet();
+                return repaired;
+            });
+            store.retain(RUN, CONTENT.length);
+            var first = store.load(List.of(new RunRange(RUN, 0, 100)));
+            var second = store.load(List.of(new RunRange(RUN, 5, 100)));
+            assertThat(store.unavailable()).containsExactly(RUN);
+
+            assertThatThrownBy(() -> receive(store, RUN, Arrays.copyOf(file, file.length - 1)))
+                    .isInstanceOf(CorruptDataException.class);
+            assertThatThrownBy(() -> receive(store, REWRITTEN, file)).hasMessageContaining("wrong name");
+            assertThat(files.list(HistoryNode.DIRECTORY.resolve(RunFolder.NAME)))
+                    .isEmpty();
+            receive(store, RUN, file);
+            repaired.complete(null);
+
+            assertThat(repairs).hasValue(1);
+            assertThat(store.unavailable()).isEmpty();
+            assertThat(read(store, RUN, 0, 105)).isEqualTo(Arrays.copyOf(CONTENT, 105));
+            first.toCompletableFuture().join().close();
+            second.toCompletableFuture().join().close();
+        }
+    }
+
+    @Test
+    void aFileThatAKilledProcessRenamedIsDurableAfterTheNextStart() throws IOException {
+        for (int seed = 0; seed < 8; seed++) {
+            SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
+            try (FileRunStore killed = stepped(files, 0)) {
+                files.failSyncs(path -> path.endsWith(RunFolder.NAME));
+                add(killed, RUN);
+                var _ = killed.step();
+                files.failSyncs(_ -> false);
+            }
+            try (FileRunStore store = stepped(files, 0)) {
+                assertThat(store.isStored(RUN)).isTrue();
+                files.restorePower(new Random(seed * 7919L));
+                assertThat(files.exists(store.path(RUN))).isTrue();
+            }
+        }
+    }
+
+    private static FileRunStore stepped(FileStore files, long cacheBytes) throws IOException {
+        return open(files, HistoryNode.DIRECTORY, cacheBytes, true);
+    }
+
+    private static FileRunStore open(FileStore files, Path directory, long cacheBytes, boolean stepped)
+            throws IOException {
+        return FileRunStore.open(files, directory, new RunStoreOptions(cacheBytes, 0), stepped, Clock.systemUTC());
+    }
+
+    /** Every other block is compressible. */
+    private static byte[] content(int length) {
+        byte[] content = new byte[length];
+        new Random(1).nextBytes(content);
+        for (int at = 0; at + BLOCK_BYTES < length; at += 2 * BLOCK_BYTES) {
+            Arrays.fill(content, at + 1000, at + BLOCK_BYTES, (byte) 7);
+        }
+        return content;
+    }
+
+    private static void add(FileRunStore store, RunId run) {
+        store.add(run, CONTENT.length, address -> RawMemory.copy(CONTENT, 0, address, CONTENT.length));
+        store.retain(run, CONTENT.length);
+    }
+
+    private static void receive(FileRunStore store, RunId run, byte[] file) throws IOException {
+        try (IncomingRun incoming = store.receive(run)) {
+            incoming.write(file, 0, file.length);
+            incoming.commit();
+        }
+    }
+
+    private static RunStore.Pin pin(FileRunStore store, RunId run, int position, int length) {
+        return store.load(List.of(new RunRange(run, position, length)))
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static byte[] load(FileRunStore store, RunId run, int position, int length) {
+        try (RunStore.Pin _ = pin(store, run, position, length)) {
+            return read(store, run, position, length);
+        }
+    }
+
+    private static byte[] read(FileRunStore store, RunId run, int position, int length) {
+        try (FileIoBuffer buffer = new FileIoBuffer(length + 1)) {
+            assertThat(store.read(run, position, length, buffer.address())).isTrue();
+            return RawMemory.toArray(buffer.address(), length);
+        }
+    }
+}

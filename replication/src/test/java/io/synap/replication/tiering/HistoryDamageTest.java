@@ -1,0 +1,181 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.tiering.HistoryNode.DIRECTORY;
+import static io.synap.replication.tiering.HistoryNode.RUN_EVENTS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunRange;
+import io.synap.replication.backup.BackupCreator;
+import io.synap.replication.backup.BackupRestorer;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.files.FileCopy;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.SimulatedFileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A missing or damaged history file is an error with its name: for reads, the scan, doctor and backups. */
+class HistoryDamageTest {
+    enum Damage {
+        BLOCK,
+        HEADER,
+        TRUNCATED,
+        WRONG_NAME,
+        MISSING
+    }
+
+    private static final Path BACKUP = Path.of("/backup");
+
+    private final SimulatedFileStore files = new SimulatedFileStore();
+    private final RunFolder folder = new RunFolder(files, DIRECTORY);
+    private final DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
+
+    @ParameterizedTest
+    @EnumSource
+    void damageIsNamedUntilTheFileIsPutBack(Damage damage) throws IOException {
+        List<RunId> runs = storeTwoRuns();
+        RunId run = runs.getFirst();
+        Path file = folder.path(run);
+        FileCopy.copy(files, file, Path.of("/saved"), Long.MAX_VALUE);
+        inflict(damage, file, folder.path(runs.getLast()));
+
+        IntegrityReport report = doctor.repair(DIRECTORY);
+        assertThat(report.lacksHistory()).isTrue();
+        assertThat(report.isRepairable()).isFalse();
+        assertThat(report.describe()).contains("LOSS    " + file).doesNotContain("Nothing to repair");
+        assertThat(BackupCreator.create(DIRECTORY, files, BACKUP).warnings())
+                .singleElement()
+                .asString()
+                .contains(file.toString());
+
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
+            assertThat(node.runs.unavailable()).containsExactly(run);
+            assertThatThrownBy(node::ids).hasCauseInstanceOf(IOException.class).hasMessageContaining(file.toString());
+            assertThatThrownBy(() -> node.runs.send(run)).hasMessageContaining(file.toString());
+            node.snapshot();
+
+            files.rename(Path.of("/saved"), file);
+            assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+            node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
+            assertThat(node.runs.unavailable()).isEmpty();
+        }
+        assertThat(doctor.examine(DIRECTORY).describe()).contains("2 files in", "Nothing to repair");
+    }
+
+    @Test
+    void aRepairLetsTheLogReplaceADamagedFile() throws IOException {
+        RunId run;
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            run = node.appendRun();
+            node.settle();
+        }
+        inflict(Damage.BLOCK, folder.path(run), folder.path(run));
+
+        IntegrityReport report = doctor.repair(DIRECTORY);
+        assertThat(report.isRepairable()).isTrue();
+        assertThat(report.lacksHistory()).isFalse();
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.settle();
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aRewriteKeepsTheIntactBlocksOfADamagedSourceAndInventsNoOthers() throws IOException {
+        RunId source = storeTwoRuns().getFirst();
+        inflict(Damage.BLOCK, folder.path(source), folder.path(source));
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.remove(20);
+            RunId run = Objects.requireNonNull(node.reseal());
+            node.snapshot();
+
+            assertThat(node.runs.unavailable()).containsExactly(run);
+            assertThat(node.runs.load(List.of(new RunRange(run, 0, 1)))).isCompletedExceptionally();
+            node.trimTo(2 * RUN_EVENTS - 10);
+            assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
+        }
+    }
+
+    @Test
+    void aRewriteOfAMissingFileIsMissingAndDoesNotPreventSnapshots() throws IOException {
+        files.delete(folder.path(storeTwoRuns().getFirst()));
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.remove(20);
+            RunId run = Objects.requireNonNull(node.reseal());
+            node.snapshot();
+
+            assertThat(node.runs.unavailable()).containsExactly(run);
+            assertThat(node.runs.unwrittenBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aBackupHasTheFilesThatItNeedsAndARestoreCarriesThem() throws IOException {
+        List<RunId> runs = storeTwoRuns();
+        Path restored = Path.of("/restored");
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            RunId unwritten = node.appendRun();
+            node.trimTo(2 * RUN_EVENTS);
+            assertThat(node.backup(BACKUP).warnings()).isEmpty();
+            assertThat(new RunFolder(files, BACKUP).list()).containsExactlyInAnyOrder(runs.getLast(), unwritten);
+        }
+        assertThat(BackupRestorer.restore(BACKUP, restored, files, Clock.systemUTC(), new Random(1))
+                        .warnings())
+                .isEmpty();
+        try (HistoryNode node = new HistoryNode(files, restored, true, 3)) {
+            assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void quarantinedDataKeepsItsFiles() throws IOException {
+        List<RunId> runs = storeTwoRuns();
+        files.flip(DIRECTORY.resolve("snapshot-0000000000000001.snapshot"), 8 * 100);
+        Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
+
+        var _ = new DataDirectoryDoctor(files, clock, new Random(1)).repair(DIRECTORY);
+
+        assertThat(new RunFolder(files, DIRECTORY.resolve("damaged-5")).list())
+                .containsExactlyInAnyOrderElementsOf(runs);
+    }
+
+    /** Afterwards only the files have their events. */
+    private List<RunId> storeTwoRuns() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            List<RunId> runs = List.of(node.appendRun(), node.appendRun());
+            node.snapshot();
+            return runs;
+        }
+    }
+
+    private void inflict(Damage damage, Path file, Path other) throws IOException {
+        switch (damage) {
+            case BLOCK -> files.flip(file, 8 * 1000);
+            case HEADER -> files.flip(file, 8 * RunFormat.DIRECTORY_AT);
+            case TRUNCATED -> {
+                try (FileHandle handle = files.open(file)) {
+                    handle.setSize(handle.size() - 1);
+                }
+            }
+            case WRONG_NAME -> {
+                files.delete(file);
+                FileCopy.copy(files, other, file, Long.MAX_VALUE);
+            }
+            case MISSING -> files.delete(file);
+        }
+    }
+}

@@ -1,0 +1,283 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.AwaitConditions.awaitTrue;
+import static io.synap.replication.tiering.HistoryNode.DIRECTORY;
+import static io.synap.replication.tiering.HistoryNode.RUN_EVENTS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunStore;
+import io.synap.replication.doctor.DataDirectoryDoctor;
+import io.synap.replication.files.FileStore;
+import io.synap.replication.files.SimulatedFileStore;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** History files exist as long as a start can need them, and not much longer. */
+class HistoryDurabilityTest {
+    private final SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
+    private final RunFolder folder = new RunFolder(files, DIRECTORY);
+
+    @Test
+    void aServerWithoutHistoryHasNoFolderAndNoList() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.create();
+            node.append(1);
+            node.snapshot();
+        }
+        assertThat(files.exists(folder.path())).isFalse();
+        assertThat(files.list(DIRECTORY)).doesNotContain(RequiredRunsFile.NAME);
+    }
+
+    @Test
+    void aSnapshotIsListedOnlyWhenItsFilesAreDurable() throws IOException {
+        for (int seed = 0; seed < 4; seed++) {
+            SimulatedFileStore disk = new SimulatedFileStore().syncingDirectoriesSeparately();
+            HistoryNode node = new HistoryNode(disk, 1);
+            for (int i = 0; i < 4; i++) {
+                node.appendRun();
+            }
+            node.snapshot();
+            disk.cutPower();
+            node.abandon();
+            disk.restorePower(new Random(seed));
+
+            try (HistoryNode restarted = new HistoryNode(disk, 2)) {
+                assertThat(restarted.persistence.recovery().replayed()).isZero();
+                assertThat(restarted.ids()).hasSize(4 * RUN_EVENTS);
+            }
+        }
+    }
+
+    @Test
+    void replayWritesAMissingFileAndKeepsAPresentOne() throws IOException {
+        RunId written;
+        RunId unwritten;
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            written = node.appendRun();
+            node.settle();
+            unwritten = node.appendRun();
+        }
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            assertThat(node.runs.isUnwritten(written)).isFalse();
+            assertThat(node.runs.isUnwritten(unwritten)).isTrue();
+            node.settle();
+            assertThat(folder.list()).containsExactlyInAnyOrder(written, unwritten);
+            assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aTrimThatIsLostHasDeletedNothing() throws IOException {
+        HistoryNode node = new HistoryNode(files, 1);
+        node.appendRun();
+        node.snapshot();
+        node.snapshot();
+        node.trimTo(1);
+        node.settle();
+        files.killProcess();
+        SimulatedFileStore withoutTrim = files.copy();
+        node.abandon();
+
+        try (HistoryNode restarted = new HistoryNode(withoutTrim, 2)) {
+            assertThat(restarted.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aStartFromTheOlderSnapshotFindsItsFiles() throws IOException {
+        Path newest;
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.snapshot();
+            node.remove(2);
+            assertThat(node.reseal()).isNotNull();
+            node.trimTo(RUN_EVENTS - 5);
+            node.snapshot();
+            node.settle();
+            newest = node.persistence
+                    .manifest()
+                    .manifest()
+                    .snapshots()
+                    .getFirst()
+                    .path(DIRECTORY);
+        }
+        // A restart has no record of the release.
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.settle();
+        }
+        assertThat(folder.list()).hasSize(2);
+        files.flip(newest, 8 * 100);
+        var _ = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1)).repair(DIRECTORY);
+
+        try (HistoryNode node = new HistoryNode(files, 3)) {
+            assertThat(node.persistence.recovery().replayed()).isEqualTo(3);
+            assertThat(node.ids()).hasSize(RUN_EVENTS - 5);
+        }
+    }
+
+    @Test
+    void aReleasedFileIsDeletedAfterTwoSnapshotsUnlessItIsHeld() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            RunId free = node.appendRun();
+            RunId held = node.appendRun();
+            RunId reserved = node.appendRun();
+            RunStore.Pin hold = node.runs.hold(List.of(held));
+            node.runs.reserve(reserved);
+            node.trimTo(1);
+
+            node.snapshot();
+            node.settle();
+            assertThat(folder.list()).containsExactlyInAnyOrder(free, held, reserved);
+            try (RunStore.Pin _ = node.runs.holdAll()) {
+                node.snapshot();
+                node.settle();
+                assertThat(folder.list()).hasSize(3);
+            }
+            node.settle();
+            assertThat(folder.list()).containsExactlyInAnyOrder(held, reserved);
+
+            hold.close();
+            node.runs.unreserve(reserved);
+            node.settle();
+            assertThat(folder.list()).containsExactly(reserved);
+            node.runs.reclaimSoon();
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+            assertThat(folder.list()).isEmpty();
+            assertThat(node.runs.stats().diskBytes()).isZero();
+        }
+    }
+
+    @Test
+    void anErasedEventLeavesTheDiskOfAnIdleServerAlsoAfterARestart() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.snapshot();
+            node.snapshot();
+            node.remove(2);
+            assertThat(node.reseal()).isNotNull();
+            node.settle();
+        }
+        assertThat(filesWith(HistoryNode.marker(2))).isNotEmpty();
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            node.idle(Duration.ofMinutes(70), Duration.ofMinutes(1));
+
+            assertThat(filesWith(HistoryNode.marker(2))).isEmpty();
+            assertThat(node.ids()).hasSize(RUN_EVENTS - 1).doesNotContain(2L);
+            node.idle(Duration.ofHours(3), Duration.ofMinutes(10));
+            assertThat(node.persistence.snapshots().taken()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void anErasedEventLeavesTheSegmentThatIsBeingWritten() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.remove(2);
+            assertThat(node.reseal()).isNotNull();
+            node.idle(Duration.ofMinutes(70), Duration.ofMinutes(1));
+
+            assertThat(filesWith(HistoryNode.marker(2))).isEmpty();
+            assertThat(filesWith(HistoryNode.marker(4))).hasSize(1);
+        }
+    }
+
+    @Test
+    void aFullDiskLosesNothing() throws IOException {
+        files.fillUpFor(file -> file.startsWith(folder.path()));
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            RunId run = node.appendRun();
+            node.settle();
+
+            assertThat(node.runs.hasDiskSpace()).isFalse();
+            assertThat(node.runs.stats().writeErrors()).isPositive();
+            assertThat(files.list(folder.path())).isEmpty();
+            assertThatThrownBy(node::snapshot)
+                    .hasMessageContaining(run.toString())
+                    .hasMessageContaining("No space");
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+        try (HistoryNode node = new HistoryNode(files, 2)) {
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+            files.fillUpFor(_ -> false);
+            node.snapshot();
+            assertThat(node.runs.hasDiskSpace()).isTrue();
+        }
+        try (HistoryNode node = new HistoryNode(files, 3)) {
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aTrimmedRunThatCannotBeWrittenDoesNotPreventSnapshots() throws IOException {
+        files.fillUpFor(file -> file.startsWith(folder.path()));
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.trimTo(1);
+            node.snapshot();
+            node.snapshot();
+            node.settle();
+
+            assertThat(node.runs.unwrittenBytes()).isZero();
+            assertThat(node.runs.hasDiskSpace()).isTrue();
+        }
+    }
+
+    @Test
+    void aHangingHistoryDiskStopsNeitherTheLogNorTheShutdown() throws IOException {
+        CountDownLatch hanging = new CountDownLatch(1);
+        CountDownLatch resumed = new CountDownLatch(1);
+        FileStore disk = (FileStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("create") && ((Path) arguments[0]).startsWith(folder.path())) {
+                        hanging.countDown();
+                        resumed.await();
+                    }
+                    try {
+                        return method.invoke(files, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        try {
+            try (HistoryNode node = new HistoryNode(disk, DIRECTORY, false, 1)) {
+                node.appendRun();
+                awaitTrue(() -> hanging.getCount() == 0);
+                node.appendRun();
+                node.syncLog();
+                assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+                var snapshot = node.persistence.snapshots().snapshotNow();
+                awaitTrue(node.persistence.snapshots()::isRunning);
+                assertThat(snapshot).isNotDone();
+            }
+            try (HistoryNode node = new HistoryNode(files, 2)) {
+                assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+            }
+        } finally {
+            resumed.countDown();
+        }
+    }
+
+    private List<Path> filesWith(String text) throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path directory : List.of(DIRECTORY, folder.path())) {
+            for (String name : files.list(directory)) {
+                if (new String(files.content(directory.resolve(name)), StandardCharsets.ISO_8859_1).contains(text)) {
+                    found.add(directory.resolve(name));
+                }
+            }
+        }
+        return found;
+    }
+}
