@@ -150,6 +150,7 @@ public enum ErrorCode {
             "no space is left on the disk for the operation log; reads and deletes still work"),
     TOO_MANY_REQUESTS(Kind.UNAVAILABLE, 429, "RATELIMITED", "too many requests; retry later"),
     OVERLOADED(Kind.UNAVAILABLE, 503, "BUSY", "the server has reached a limit; retry later"),
+    HISTORY_UNAVAILABLE(Kind.UNAVAILABLE, 503, "TRYAGAIN", "sealed events were not read from disk in time; retry later"),
     STARTING(Kind.UNAVAILABLE, 503, "LOADING", "Synap is loading the dataset in memory"),
     SHUTTING_DOWN(Kind.UNAVAILABLE, 503, "ERR", "the server is shutting down"),
     READ_ONLY(Kind.UNAVAILABLE, 503, "READONLY", "You can't write against a read only replica."),
@@ -176,6 +177,7 @@ public enum ErrorCode {
             Kind.INDETERMINATE, 409, "ERR", "the result of the session's request with this number is no longer kept"),
 
     STORAGE_FAILED(Kind.FAULT, 500, "MISCONF", "the operation log cannot be written; the server is stopping"),
+    HISTORY_UNREADABLE(Kind.FAULT, 500, "HISTORYUNREADABLE", "a file with sealed events is damaged or missing"),
     INTERNAL(Kind.FAULT, 500, "ERR", "internal error");
 
     /** The error category, from the client's point of view. */
@@ -188,7 +190,7 @@ public enum ErrorCode {
         UNAVAILABLE,
         /** It may have been executed, but the outcome is unknown; retry within a session. */
         INDETERMINATE,
-        /** The server failed and stops. */
+        /** The server or its storage has failed. */
         FAULT
     }
 

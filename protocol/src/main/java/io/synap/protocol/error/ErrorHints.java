@@ -25,7 +25,8 @@ final class ErrorHints {
             case DISK_FULL -> "free space on the disk of persistence.dir; writes are then accepted again";
             case RESULT_FORGOTTEN -> "the request was executed exactly once: read the data that it changed";
             case READ_ONLY -> "write to the primary";
-            case STORAGE_FAILED -> "check the server's log and its disk";
+            case HISTORY_UNREADABLE -> "restore the file from a backup or a replica, or trim its events";
+ case STORAGE_FAILED -> "check the server's log and its disk";
             default ->
                 switch (code.kind()) {
                     case UNAVAILABLE -> "nothing was executed: retry later";

@@ -371,6 +371,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** The reply starts or stops to wait for log capacity. */
     protected void awaitsLogCapacity(boolean waits) {}
 
+    /** The reply starts or stops to wait for sealed events. Only later commands of its own connection may wait too. */
+    protected void awaitsHistory(boolean waits) {
+        awaitsLogCapacity(waits);
+    }
+
     /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
     protected void awaitsHook(boolean waits) {}
 

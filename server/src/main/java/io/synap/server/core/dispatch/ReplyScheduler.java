@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.extension.command.RetryAfterException;
@@ -208,6 +209,11 @@ public final class ReplyScheduler {
      * Between two parts the reply counts as memory of requests, and fails if there is not enough.
      */
     public void defer(PendingReply reply, SlicedReplyWriter slice) {
+        defer(reply, slice, null);
+    }
+
+    /** @param miss what the next slice waits for */
+    private void defer(PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException miss) {
         noteSlice(reply);
         int size = reply.out().size();
         // The array of an output is up to twice as large as its content.
@@ -223,7 +229,9 @@ public final class ReplyScheduler {
             runSlice(reply, slice);
         };
         if (held > 0 && reply.isMemoryShort()) {
-            pollMemory(reply, next);
+            pollMemory(reply, miss == null ? next : () -> miss.whenFree(loop, next));
+        } else if (miss != null) {
+            miss.whenFree(loop, next);
         } else {
             nextTurn(next);
         }
@@ -255,9 +263,10 @@ public final class ReplyScheduler {
             if (waits(reply, waited -> runSlice(waited, slice))) {
                 return;
             }
-        } catch (ShardBusyException busy) {
-            if (waits(
-                    reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
+        } catch (HistoryMissException miss) {
+ defer(reply, slice, miss);
+ return;
+ } catch (ShardBusyException busy) { if (waits( reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
                 return;
             }
         } catch (ShardNotServedException away) {
@@ -410,7 +419,7 @@ public final class ReplyScheduler {
         return false;
     }
 
-    /** Lets a reply wait for a script that holds its shard; false if it may not. The reply is an error then. */
+    /** Lets a reply wait for a script that holds its shard, or for history; false if it may not. The reply is an error then. */
     private boolean waits(
             PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
         if (!mustComplete && (busy.isOverdue() || access.hasChanged())) {
@@ -418,8 +427,15 @@ public final class ReplyScheduler {
             return false;
         }
         noteSlice(reply);
-        reply.awaitsLogCapacity(true);
-        busy.retry(
+        if (busy instanceof HistoryMissException) {
+            reply.awaitsHistory(true);
+            busy.whenFree(loop, () -> {
+                reply.awaitsHistory(false);
+                resume.accept(reply);
+            });
+            return true;
+        }
+        reply.awaitsLogCapacity(true); busy.retry(
                 timers,
                 mustComplete,
                 () -> loop.execute(() -> {

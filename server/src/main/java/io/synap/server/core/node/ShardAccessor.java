@@ -55,6 +55,7 @@ public final class ShardAccessor {
     private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
     private final ShardBatchWriter batches;
+    private final HistoryReader history;
     private final @Nullable WriteAheadLog log;
     private final WalSpaceGuard space;
     private @Nullable ShardTransaction spare;
@@ -106,7 +107,8 @@ public final class ShardAccessor {
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
-        this.batches = new ShardBatchWriter(node, this, admission, session);
+        this.history = new HistoryReader(this);
+ this.batches = new ShardBatchWriter(node, this, admission, session);
         tick();
     }
 
@@ -114,7 +116,11 @@ public final class ShardAccessor {
         return batches;
     }
 
-    public CrossShardKeyScanner keys() {
+    public HistoryReader history() {
+ return history;
+ }
+
+ public CrossShardKeyScanner keys() {
         return keys;
     }
 
@@ -280,8 +286,8 @@ public final class ShardAccessor {
 
     /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
-        used = 0;
-        event = null;
+        history.beginCommand();
+ used = 0; event = null;
         hasChanged = false;
         refused = 0;
     }
@@ -578,6 +584,7 @@ public final class ShardAccessor {
     public ShardTransaction pause() {
         ShardTransaction paused = transaction;
         paused.locks.pause();
+ paused.wasPaused = true;
         use(spare == null ? new ShardTransaction(node) : spare);
         spare = null;
         now = time.tick();
@@ -733,15 +740,7 @@ public final class ShardAccessor {
         }
         try {
             node.ensureServing();
-            if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
-                meetsRoom = true;
-            } else if (isInTransaction()) {
-                transaction.ensureCapacity(1, EncodedOperation.length(operation));
-                var _ = applyInTransaction(shard, operation, sink, false);
-            } else {
-                notifications.apply(shard, operation, now, outcome, sink);
-                append(shard, operation);
-            }
+            if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) { meetsRoom = true; } else { apply(shard, operation, sink); }
         } catch (SynapException rejected) {
             throw rejected;
         } catch (Throwable fault) {
@@ -750,6 +749,26 @@ public final class ShardAccessor {
             shard.unlock();
         }
         return meetsRoom ? rooms.write(index, operation, sink, outcome) : outcome;
+    }
+
+    private void apply(Shard shard, long operation, OperationResultSink sink) {
+        if (deliversEvents(EncodedOperation.type(operation))) {
+            history.stage(shard, operation);
+        }
+        if (isInTransaction()) {
+            transaction.ensureCapacity(1, EncodedOperation.length(operation));
+            var _ = applyInTransaction(shard, operation, sink, false);
+        } else {
+            notifications.apply(shard, operation, now, outcome, sink);
+            append(shard, operation);
+        }
+    }
+
+    private static boolean deliversEvents(byte type) {
+        return type == OperationType.SHARED_READ
+                || type == OperationType.SHARED_REREAD
+                || type == OperationType.SHARED_CLAIM
+                || type == OperationType.SHARED_AUTO_CLAIM;
     }
 
     /**

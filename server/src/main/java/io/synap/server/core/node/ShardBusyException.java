@@ -12,8 +12,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A command needs a shard that a script holds. If the command has changed nothing, it can be executed again later. */
-public final class ShardBusyException extends SynapException {
+/**
+ * A command needs a shard that a script holds, or something else that it can wait for. If the command has changed nothing, it can be
+ * executed again later.
+ */
+public sealed class ShardBusyException extends SynapException permits HistoryMissException {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
     private final transient Consumer<Runnable> onFree;
@@ -26,6 +29,13 @@ public final class ShardBusyException extends SynapException {
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
         this.onFree = holds::whenFree;
         this.leftNanos = leftNanos;
+    }
+
+    /** For a subclass that waits in its own way, and is never overdue. */
+    ShardBusyException(ErrorCode code) {
+        super(code);
+        this.onFree = Runnable::run;
+        this.leftNanos = Long.MAX_VALUE;
     }
 
     /** Lets a command wait in the same way for something else, which always completes soon. */

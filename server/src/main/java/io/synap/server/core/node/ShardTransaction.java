@@ -47,6 +47,11 @@ public final class ShardTransaction {
     /** See {@link #afterCommit}. */
     List<LongConsumer> actions = new ArrayList<>();
 
+    /** Whether it has been paused, after which its command cannot be repeated. */
+    boolean wasPaused;
+
+    private boolean hasOtherEffects;
+
     private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
     private final List<Long> chunks = new ArrayList<>();
     private long next = kept.address();
@@ -112,6 +117,16 @@ public final class ShardTransaction {
         return written != 0;
     }
 
+    /** Notes an effect outside the shards, for example on a connection. */
+    public void markEffect() {
+        hasOtherEffects = true;
+    }
+
+    /** Whether a repeat would do something twice. */
+    boolean hasEffects() {
+        return written != 0 || hasOtherEffects || !actions.isEmpty();
+    }
+
     void enter(long shards, boolean expands, boolean mayBlock, long now) {
         if (depth == 0) {
             locks.take(shards, expands, mayBlock);
@@ -127,6 +142,8 @@ public final class ShardTransaction {
         locks.release();
         written = 0;
         overcommit = 0;
+ wasPaused = false;
+ hasOtherEffects = false;
         next = kept.address();
         end = next + KEPT_BYTES;
         if (!chunks.isEmpty()) {

@@ -1,5 +1,7 @@
 package io.synap.server.data.stream;
 
+import io.synap.server.core.value.NativeByteString;
+import io.synap.protocol.HashSlots;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
@@ -26,6 +28,7 @@ import java.util.function.LongConsumer;
  * {@link SharedGroupService}.
  *
  * <p>Sinks receive each delivery as {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
+ * Reads and claims of sealed events can fail as {@link io.synap.server.core.node.HistoryReader}.
  */
 public final class SharedGroupDeliveryService {
     /**
@@ -50,11 +53,49 @@ public final class SharedGroupDeliveryService {
     private final ShardAccessor access;
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
+ private final NativeByteString roomName = new NativeByteString();
     private OperationResultSink settled = ShardAccessor.noSink();
 
-    SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
-        this.access = access;
-        this.limits = limits;
+    /** Whether reads and claims only note their sealed events. */
+    private boolean isPlanning;
+
+    SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) { this.access = access; this.limits = limits; }
+
+    /**
+     * Executes several reads or claims. If one of their rooms has history, that is one transaction, which waits for all sealed events
+     * before its first change.
+     *
+     * @param plan makes the same calls as the work; they change nothing, and have no outcome
+     */
+    public void together(List<byte[]> rooms, Runnable plan, Runnable work) {
+        if (rooms.stream().noneMatch(this::hasHistory)) {
+            work.run();
+            return;
+        }
+        access.begin(rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
+        try {
+            access.history().together(() -> plan(plan), work);
+        } finally {
+            access.commit();
+        }
+    }
+
+    private boolean hasHistory(byte[] name) {
+        try {
+            StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
+            return room != null && (room.config().memoryBytes() > 0 || access.openShard().streams().history().runCount() > 0);
+        } finally {
+            access.close();
+        }
+    }
+
+    private void plan(Runnable calls) {
+        isPlanning = true;
+        try {
+            calls.run();
+        } finally {
+            isPlanning = false;
+        }
     }
 
     /** Tells a listener for each acknowledged event how long ago it was delivered, in milliseconds. */
@@ -93,7 +134,7 @@ public final class SharedGroupDeliveryService {
         writer.putBytes(consumer.address(), consumer.length());
         SharedGroupOperationCodec.writeRead(
                 writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
-        return access.write(writer.end(), sink);
+        return execute(writer.end(), sink);
     }
 
     /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */
@@ -250,6 +291,13 @@ public final class SharedGroupDeliveryService {
     }
 
     private OperationOutcome execute(SharedGroupOperation operation, OperationResultSink sink) {
-        return access.write(SharedGroupOperationCodec.write(operation, writer), sink);
+        return execute(SharedGroupOperationCodec.write(operation, writer), sink); }
+
+    private OperationOutcome execute(long operation, OperationResultSink sink) {
+        if (!isPlanning) {
+            return access.write(operation, sink);
+        }
+access.history().plan(operation);
+        return new OperationOutcome();
     }
 }

@@ -220,6 +220,14 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         }
     }
 
+    /** Later calls go on, because they can be those of other clients. */
+    @Override
+    protected void awaitsHistory(boolean waits) {
+        if (waits) {
+            loop().register(this);
+        }
+    }
+
     @Override
     protected void awaitsLogCapacity(boolean waits) {
         if (waits) {

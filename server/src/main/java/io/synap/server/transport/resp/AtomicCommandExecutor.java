@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
@@ -60,7 +61,7 @@ public final class AtomicCommandExecutor {
      * pauses are those of the enclosing command.
      *
      * @return false if it was refused because its reply is too large
-     * @throws ShardBusyException if a script holds one of its shards; then it has changed and written nothing
+     * @throws ShardBusyException if a script holds one of its shards, or history must be loaded; then it has changed and written nothing
      */
     boolean execute(RespCaller caller, RespArguments arguments) {
         reply.enter();
@@ -163,6 +164,11 @@ public final class AtomicCommandExecutor {
         return fits;
     }
 
+    /** Whether a command can change something that is not in a shard, such as its connection. */
+    private static boolean hasOtherEffects(CommandSpec spec) {
+        return !spec.keys().any() && !spec.has(RedisCommandFlag.READONLY) && !WITHOUT_SHARDS.contains(spec.redisName());
+    }
+
     private void handle(RespCommandContext call, RespCommandEntry command) {
         if (!command.accepts(call.count())) {
             throw call.arity();
@@ -172,8 +178,8 @@ public final class AtomicCommandExecutor {
             access.ensureServing();
             access.ensureTransactionCapacity();
         }
-        access.begin(shardsOf(command.spec(), call.arguments()));
-        try {
+        access.begin(shardsOf(command.spec(), call.arguments())); try {
+ if (hasOtherEffects(command.spec())) { access.transaction().markEffect(); }
             call.execute(command);
         } finally {
             access.commit();

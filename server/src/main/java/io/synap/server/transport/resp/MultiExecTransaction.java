@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.protocol.command.CommandSpec;
@@ -165,14 +166,19 @@ public final class MultiExecTransaction {
         if (growth > 0) {
             access.admitEntry(growth, 0, 0);
         }
-        access.begin(usesAll ? named | access.groups().served() : named, usesAll);
+        int database = call.caller().client().database();
+ long replyLimit = call.reply().limit();
+ access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {
-                executeAll(call);
-            }
-        } finally {
+                executeAll(call); } } catch (HistoryMissException miss) {
+ // EXEC is repeated from its first command.
+ call.caller().client().select(database);
+ call.reply().limit(replyLimit);
+ throw miss;
+ } finally {
             access.commit();
         }
     }
@@ -208,7 +214,7 @@ public final class MultiExecTransaction {
     private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
         try {
             return call.loop().atomic().execute(call.caller(), arguments);
-        } catch (SynapException busy) {
+        } catch (HistoryMissException miss) { throw miss; } catch (SynapException busy) {
             call.reply().error(busy);
             return true;
         }

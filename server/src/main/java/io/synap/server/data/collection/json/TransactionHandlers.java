@@ -1,5 +1,6 @@
 package io.synap.server.data.collection.json;
 
+import io.synap.server.core.node.HistoryMissException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -325,8 +326,7 @@ final class TransactionHandlers {
                 access.ensureTransactionCapacity();
             }
             planned.command().handler().handle(step);
-            step.ensureCapacity(0);
-        } catch (SynapException wrong) {
+            step.ensureCapacity(0); } catch (HistoryMissException miss) { throw miss; } catch (SynapException wrong) {
 
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
                 call.identity().refused(spec.name(), loop.current().who().host(), wrong);

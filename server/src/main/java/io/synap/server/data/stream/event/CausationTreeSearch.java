@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.event;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
@@ -101,7 +102,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
                 end(out);
                 return true;
             }
-            step(out, path.getLast());
+            try { step(out, path.getLast()); } catch (HistoryMissException miss) { return miss.endTurn(step > 0); }
         }
         return false;
     }
@@ -153,7 +154,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             }
             ShardStreamStore space = shard.streams();
             store.batch().begin(space, 1, 0);
-            return space.caused(text.address(), text.length(), cause.place, 1, this::take);
+            return store.access().history().slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
         } finally {
             store.access().close();
         }

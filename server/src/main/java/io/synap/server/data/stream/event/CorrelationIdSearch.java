@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.event;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
@@ -124,8 +125,8 @@ public final class CorrelationIdSearch {
         @Override
         public boolean write(ResultEncoder out) {
             for (int step = 0; step < TURN_STEPS; step++) {
-                step();
-                steps++;
+                try { step(); } catch (HistoryMissException miss) { return miss.endTurn(step > 0); }
+ steps++;
                 if (away && shard == startShard) {
                     store.access().ensureServed(1L << shard);
                 } else if (away || isFull() || shard > lastShard) {
@@ -174,7 +175,7 @@ public final class CorrelationIdSearch {
                 }
                 ShardStreamStore space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                return space.correlated(id.address(), id.length(), place, most, this::take);
+                return store.access().history().slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
             } finally {
                 store.access().close();
             }

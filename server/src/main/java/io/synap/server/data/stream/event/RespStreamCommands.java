@@ -150,9 +150,9 @@ public final class RespStreamCommands {
         }
         call.reply().array((int) events);
         if (back) {
-            reader.readBack(call.reply(), room, last, first, events, Long.MAX_VALUE);
+            reader.readAll(call.reply(), room, true, last, first, (int) events);
         } else {
-            reader.read(call.reply(), room, first, last, events, Long.MAX_VALUE);
+            reader.readAll(call.reply(), room, false, first, last, (int) events);
         }
         return null;
     }

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.event;
 
+import io.synap.server.core.node.HistoryReader;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
@@ -150,14 +151,14 @@ public final class RespStreamReader {
             return Math.min(most, last - first + 1);
         }
         counted = 0;
-        var _ = from.read(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX + 1), Long.MAX_VALUE, count);
+        var _ = from.readOutlines(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX + 1), Long.MAX_VALUE, count);
         return counted;
     }
 
     /** Counts the events between two offsets, inclusive, that can be written while the shard stays locked. */
     public int countFew(StreamRoom from, long first, long last, long most) {
         counted = 0;
-        var _ = from.read(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX), AT_ONCE_BYTES_MAX, count);
+        var _ = from.readOutlines(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX), AT_ONCE_BYTES_MAX, count);
         return counted;
     }
 
@@ -167,16 +168,16 @@ public final class RespStreamReader {
                 && (events == 0 || from.bytes() / from.length() * events <= AT_ONCE_BYTES_MAX);
     }
 
-    /** Writes events into a reply; see {@link StreamRoom#read}. */
-    public long read(RespReplyEncoder into, StreamRoom from, long first, long last, long most, long bytesMost) {
+    /** Writes events into a reply; see {@link HistoryReader#readAll}. */
+    public void readAll(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most) {
         target = into;
-        return from.read(first, last, (int) Math.min(most, Integer.MAX_VALUE), bytesMost, write);
+        access.history().readAll(room, back, from, to, most, write);
     }
 
-    /** Writes events into a reply, the last one first; see {@link StreamRoom#readBack}. */
-    long readBack(RespReplyEncoder into, StreamRoom from, long last, long first, long most, long bytesMost) {
+    /** Writes events into a reply; see {@link HistoryReader#readSlice}. */
+    long readSlice(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most, long bytesMost) {
         target = into;
-        return from.readBack(last, first, (int) Math.min(most, Integer.MAX_VALUE), bytesMost, write);
+        return access.history().readSlice(room, back, from, to, most, bytesMost, write);
     }
 
     /** Resets {@link #counted}. */

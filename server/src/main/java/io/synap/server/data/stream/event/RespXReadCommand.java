@@ -139,7 +139,7 @@ public final class RespXReadCommand {
         RespStreamReader.beginRoom(reply);
         reply.bulk(room.name());
         reply.array(events);
-        reader.read(reply, room, first, last, events, Long.MAX_VALUE);
+        reader.readAll(reply, room, false, first, last, events);
     }
 
     /** The offset of the first requested event of a room; -1 when there is none. */

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.event;
 
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.ShardBusyException;
@@ -106,13 +107,12 @@ final class SlicedStreamRead {
             return;
         }
         long began = System.nanoTime();
-        try {
+ Runnable next;
+ try {
             loop.access().tick();
             loop.call().reply().beginSlice();
             connection.client().use(loop.access());
-            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
-                slice(parts.get(position));
-            }
+            next = slices(began);
             awaited = Math.max(awaited, loop.access().takeAwaited());
             connection.gathered(position == parts.size() ? 0 : bytes());
         } catch (SynapException refused) {
@@ -135,9 +135,17 @@ final class SlicedStreamRead {
         }
         nanos += System.nanoTime() - began;
         if (position < parts.size()) {
-            connection.nextSlice(this::turn);
-        } else {
-            finish();
+            connection.nextSlice(next); } else { finish(); } }
+
+    /** Reads until the turn is over or sealed events are missing; returns what starts the next turn. */
+    private Runnable slices(long began) {
+        try {
+            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
+                slice(parts.get(position));
+            }
+            return this::turn;
+        } catch (HistoryMissException miss) {
+            return () -> miss.whenFree(loop.eventLoop(), this::turn);
         }
     }
 
@@ -149,9 +157,7 @@ final class SlicedStreamRead {
             if (room != null && room.epoch() == part.epoch) {
                 int most = (int) Math.min(part.left, SLICE_EVENTS);
                 reader.resetCount();
-                next = part.back
-                        ? reader.readBack(part.written, room, part.next, part.last, most, SLICE_BYTES)
-                        : reader.read(part.written, room, part.next, part.last, most, SLICE_BYTES);
+                next = reader.readSlice(part.written, room, part.back, part.next, part.last, most, SLICE_BYTES);
                 part.count += reader.counted();
                 part.left -= reader.counted();
             }

@@ -75,11 +75,7 @@ public record StreamPageLongPoll(
         if (page == null) {
             return false;
         }
-        beginning.accept(out);
-        boolean done = page.write(out);
-        while (!done) {
-            done = page.write(out);
-        }
+        page.writeAtOnce(out, beginning);
         return true;
     }
 

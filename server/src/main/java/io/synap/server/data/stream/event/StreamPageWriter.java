@@ -1,5 +1,7 @@
 package io.synap.server.data.stream.event;
 
+import java.util.function.Consumer;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.ResultEncoder;
@@ -75,25 +77,50 @@ final class StreamPageWriter implements SlicedReplyWriter {
         return this;
     }
 
+    /** @throws HistoryMissException only if this call has written nothing */
     @Override
     public boolean write(ResultEncoder out) {
-        int before = out.size();
-        boolean more = true;
-        while (more && out.size() - before < Math.min(TURN_BYTES, bytesMax)) {
-            more = slice(out);
-        }
-        bytes += out.size() - before;
-        if (more && bytes < bytesMax) {
+        read();
+        if (writeSlices(out, Math.min(TURN_BYTES, bytesMax)) && bytes < bytesMax) {
             return false;
         }
-        ending.write(out, next, more || unread);
+        ending.write(out, next, unread);
         return true;
     }
 
-    /** Writes some events; returns false after the last one. */
-    private boolean slice(ResultEncoder out) {
+    /**
+     * Writes the whole page. It ends early before sealed events that are not in the cache.
+     *
+     * @throws HistoryMissException if those are the first ones; then nothing is written
+     */
+    void writeAtOnce(ResultEncoder out, Consumer<ResultEncoder> beginning) {
+        read();
+        beginning.accept(out);
+        var _ = writeSlices(out, bytesMax);
+        ending.write(out, next, unread);
+    }
+
+    /** Writes the slice that was read, and further ones up to a size or a cache miss; returns false after the last event. */
+    private boolean writeSlices(ResultEncoder out, int sizeMax) {
+        int before = out.size();
+        try {
+            while (writeSlice(out) && out.size() - before < sizeMax) {
+                read();
+            }
+        } catch (HistoryMissException miss) {
+            // The next turn or page waits for these events, and what is written stays.
+        }
+        bytes += out.size() - before;
+        return unread && left > 0;
+    }
+
+    private void read() {
         int most = (int) Math.min(left, SLICE_EVENTS);
-        long following = store.read(name, label.epoch(), back, next, last, most, SLICE_BYTES);
+        unread = store.read(name, label.epoch(), back, next, last, most, SLICE_BYTES) >= 0;
+    }
+
+    /** Returns false after the last event. */
+    private boolean writeSlice(ResultEncoder out) {
         StreamEventCopyBuffer batch = store.batch();
         for (int i = 0; i < batch.count(); i++) {
             next = batch.offset(i) + (back ? -1 : 1);
@@ -101,7 +128,6 @@ final class StreamPageWriter implements SlicedReplyWriter {
         }
         left -= batch.count();
         batch.clear();
-        unread = following >= 0;
         return unread && left > 0;
     }
 }

@@ -207,9 +207,7 @@ public final class StreamServiceAdapter {
             if (open == null || open.epoch() != epoch) {
                 return -1;
             }
-            return back
-                    ? open.readBack(first, last, most, bytesMost, batch)
-                    : open.read(first, last, most, bytesMost, batch);
+            return access().history().readSlice(open, back, first, last, most, bytesMost, batch);
         } finally {
             commands.close();
         }
@@ -227,7 +225,7 @@ public final class StreamServiceAdapter {
                 throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
             }
             batch.begin(access().openShard().streams(), 1, 0);
-            batch.value(event);
+            batch.value(access().history().withFields(open, event));
             return RoomIdentity.of(open);
         });
     }

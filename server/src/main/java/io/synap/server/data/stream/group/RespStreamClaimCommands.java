@@ -1,5 +1,7 @@
 package io.synap.server.data.stream.group;
 
+import java.util.function.Consumer;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.server.core.dispatch.OperationOutcomes;
@@ -48,20 +50,27 @@ final class RespStreamClaimCommands {
         }
         Claim options = options(call, end, idleMillis);
         RespReplyEncoder events = call.loop().newReply(call.reply().isResp3());
-        int claimed = 0;
+        int[] claimed = {0};
         try {
-            int from = 0;
-            do {
-                int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
-                claimed += claim(call, options, ids.subList(from, to), events);
-                from = to;
-            } while (from < ids.size());
-            call.reply().array(claimed);
+            deliveries.together(
+                    List.of(call.arguments().bytes(1)),
+                    () -> inParts(ids, part -> deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, part, ShardAccessor.noSink())),
+                    () -> inParts(ids, part -> claimed[0] += claim(call, options, part, events)));
+            call.reply().array(claimed[0]);
             call.reply().append(events);
         } catch (Throwable failed) {
             events.discard();
             throw failed;
         }
+    }
+
+    private static void inParts(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {
+        int from = 0;
+        do {
+            int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
+            operation.accept(ids.subList(from, to));
+            from = to;
+        } while (from < ids.size());
     }
 
     private static long idle(RespCommandContext call, String error) {

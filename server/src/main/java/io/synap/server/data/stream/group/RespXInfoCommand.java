@@ -61,9 +61,9 @@ final class RespXInfoCommand {
                 reply.bulk("groups");
                 reply.integer(groupCount(room));
                 reply.bulk("first-entry");
-                entry(reply, room.firstEvent());
+                entry(reply, room, room.firstEvent());
                 reply.bulk("last-entry");
-                entry(reply, room.lastEvent());
+                entry(reply, room, room.lastEvent());
             }
         } finally {
             reader.close();
@@ -101,11 +101,11 @@ final class RespXInfoCommand {
         reply.integer(number);
     }
 
-    private void entry(RespReplyEncoder reply, long event) {
+    private void entry(RespReplyEncoder reply, StreamRoom room, long event) {
         if (event == 0) {
             reply.nullBulk();
         } else {
-            reader.write(reply, event);
+            reader.write(reply, reader.access().history().withFields(room, event));
         }
     }
 
@@ -123,7 +123,7 @@ final class RespXInfoCommand {
             long last = StoredStreamEvent.offset(room.lastEvent());
             int events = reader.countFew(room, first, last, count);
             reply.array(events);
-            reader.read(reply, room, first, last, events, Long.MAX_VALUE);
+            reader.readAll(reply, room, false, first, last, events);
         }
         reply.bulk("groups");
         reply.array((int) groupCount(room));

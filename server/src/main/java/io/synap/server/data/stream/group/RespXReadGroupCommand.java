@@ -1,5 +1,7 @@
 package io.synap.server.data.stream.group;
 
+import io.synap.engine.family.OperationResultSink;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
@@ -53,6 +55,9 @@ final class RespXReadGroupCommand {
         final long[] sequences;
         /** For each room, whether unread events are requested. */
         final boolean[] unread;
+
+        /** The number of rooms in the reply. */
+        int written;
 
         Request(int rooms, byte[] group, byte[] consumer, boolean noAck, int countMax) {
             this.group = group;
@@ -117,30 +122,41 @@ final class RespXReadGroupCommand {
             return write(reply, request, 0, 1, false);
         }
         RespReplyEncoder written = loop.newReply(reply.isResp3());
-        int rooms = 0;
         try {
-            for (int i = 0; i < request.rooms.size(); i++) {
-                if (request.unread[i] && written.bytes() > REPLY_BYTES) {
-                    continue;
-                }
-                try {
-                    rooms += write(written, request, i, 0, rooms > 0) ? 1 : 0;
-                } catch (SynapException refused) {
-                    // The events of the other rooms are delivered, so the client has to get them.
-                    if (rooms == 0) {
-                        throw refused;
-                    }
-                }
-            }
-            if (rooms > 0) {
-                RespStreamReader.beginRooms(reply, rooms);
+            scope.commands().deliveries().together(request.rooms, () -> plan(request), () -> writeRooms(written, request));
+            if (request.written > 0) { RespStreamReader.beginRooms(reply, request.written);
                 reply.append(written);
             }
         } catch (Throwable failed) {
             written.discard();
             throw failed;
         }
-        return rooms > 0;
+        return request.written > 0; }
+
+    private void plan(Request request) {
+        for (int i = 0; i < request.rooms.size(); i++) {
+            if (!request.unread[i] || reader.access().history().plannedBytes() <= REPLY_BYTES) {
+                roomName.set(request.rooms.get(i));
+                groupName.set(request.group);
+                var _ = deliver(request, i, ShardAccessor.noSink());
+            }
+        }
+    }
+
+    private void writeRooms(RespReplyEncoder target, Request request) {
+        for (int i = 0; i < request.rooms.size(); i++) {
+            if (request.unread[i] && target.bytes() > REPLY_BYTES) {
+                continue;
+            }
+            try {
+                request.written += write(target, request, i, 0, request.written > 0) ? 1 : 0;
+            } catch (SynapException refused) {
+                // The events of the other rooms are delivered, so the client has to get them.
+                if (request.written == 0) {
+                    throw refused;
+                }
+            }
+        }
     }
 
     /** Writes the reply of a command that has waited: the events of the first room that has any. */
@@ -208,7 +224,7 @@ final class RespXReadGroupCommand {
         }
     }
 
-    private OperationOutcome deliver(Request request, int index, GroupDeliveryCopyBuffer batch) {
+    private OperationOutcome deliver(Request request, int index, OperationResultSink batch) {
         SharedGroupDeliveryService deliveries = scope.commands().deliveries();
         consumerName.set(request.consumer);
         return request.unread[index]

@@ -1,5 +1,6 @@
 package io.synap.server.data.stream.room;
 
+import io.synap.server.core.node.ShardAccessor;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamEventFieldCursor;
@@ -101,7 +102,8 @@ final class RespCompatStreamCommands {
             }
             batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
-                var _ = room.read(from, room.nextOffset() - 1, most, READ_BYTES_MAX, batch);
+                long end = room.readOutlines(from, room.nextOffset() - 1, most, READ_BYTES_MAX, ShardAccessor.noSink());
+ reader.access().history().readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
             }
         } finally {
             reader.close();

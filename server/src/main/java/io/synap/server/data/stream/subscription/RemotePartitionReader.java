@@ -1,5 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import io.synap.server.core.node.HistoryLoad;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -33,6 +39,9 @@ public final class RemotePartitionReader {
     /** After a response has this size, its further reads are left for the next request. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
+    /** How long loaded history stays pinned for a subscriber that does not poll again. */
+    private static final long LOAD_KEPT_MILLIS = 2000;
+
     /** One read of a request. Equal reads of several subscriptions are sent once. */
     sealed interface Read {
         Bytes room();
@@ -59,6 +68,9 @@ public final class RemotePartitionReader {
     private final RoomSliceReader reader;
     private final NativeByteString name = new NativeByteString();
 
+    /** The loads of history for the next poll. Their timers remove them too. */
+    private final Map<Fetch, HistoryLoad> loads = new ConcurrentHashMap<>();
+
     private RemotePartitionReader(ShardAccessor access) {
         // It appends no event.
         this.rooms = new StreamService(access, 0);
@@ -75,7 +87,7 @@ public final class RemotePartitionReader {
                         .answer(shards, in, out));
     }
 
-    /** Blocks. The results can lack the later reads. */
+    /** Blocks. The results can lack the later reads, and those that wait for history. */
     static Map<Read, Result> ask(ScatterGather.Shards groups, List<Read> reads)
             throws IOException, InterruptedException {
         long shards = 0;
@@ -133,25 +145,21 @@ public final class RemotePartitionReader {
                     ? new Open(room, SubscriptionStartPosition.readFrom(in))
                     : new Fetch(room, in.readLong(), in.readLong());
             if ((shards & 1L << HashSlots.shardOf(room.toArray())) != 0) {
-                out.writeInt(index);
-                answer(read, out);
+                answer(index, read, out);
             }
         }
     }
 
-    private void answer(Read read, DataOutputStream out) throws IOException {
-        try {
-            byte[] body = switch (read) {
-                case Open open -> open(open);
-                case Fetch fetch -> fetch(fetch);
-            };
-            out.writeUTF("");
+    /** Writes nothing for a read that waits for history. The next poll has it again, and other reads go on. */
+    private void answer(int index, Read read, DataOutputStream out) throws IOException {
+        try { byte[] body = switch (read) { case Open open -> open(open); case Fetch fetch -> fetch(fetch); };
+        if (body == null) { return; }
+        out.writeInt(index); out.writeUTF("");
             ShardGroupRpcCodec.write(out, body);
         } catch (ShardNotServedException moved) {
             // The request is repeated at the next owner.
             throw moved;
-        } catch (SynapException refused) {
-            out.writeUTF(refused.code().name());
+        } catch (SynapException refused) { if (refused.code() == ErrorCode.HISTORY_UNAVAILABLE) { return; } out.writeInt(index); out.writeUTF(refused.code().name());
             ShardGroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
         }
     }
@@ -173,15 +181,40 @@ public final class RemotePartitionReader {
         }
     }
 
-    private byte[] fetch(Fetch read) throws IOException {
+    /** Null while sealed events are loaded. */
+    private byte @Nullable [] fetch(Fetch read) throws IOException {
+        HistoryLoad load = loads.get(read);
+        if (load != null && !load.hasEnded()) {
+            return null;
+        }
         try {
-            RoomIdentity label = label(read.room(), read.epoch());
-            if (!reader.read(read.room().toArray(), label, read.offset(), RoomSliceReader.SLICE_EVENTS)) {
-                throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
+            if (load == null) {
+                readSlice(read);
+            } else {
+                loads.remove(read);
+                rooms.access().history().repeat(load, () -> readSlice(read));
             }
             return ShardGroupRpcCodec.bytes(reader::writeTo);
+        } catch (HistoryMissException miss) {
+            keep(read, miss.load());
+            return null;
         } finally {
             reader.clear();
         }
+    }
+
+    private void readSlice(Fetch read) {
+        RoomIdentity label = label(read.room(), read.epoch());
+        if (!reader.read(read.room().toArray(), label, read.offset(), RoomSliceReader.SLICE_EVENTS)) {
+            throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
+        }
+    }
+
+    private void keep(Fetch read, HistoryLoad load) {
+        loads.put(read, load);
+        var _ = load.ended().thenRunAsync(() -> {
+            loads.remove(read, load);
+            load.close();
+        }, CompletableFuture.delayedExecutor(LOAD_KEPT_MILLIS, TimeUnit.MILLISECONDS));
     }
 }

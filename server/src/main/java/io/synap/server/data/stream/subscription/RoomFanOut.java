@@ -1,5 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
+import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.HistoryMissException;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.operation.Bytes;
@@ -105,7 +107,12 @@ final class RoomFanOut {
     private void turn() {
         for (int slices = 0; !ended && slices < TURN_SLICES; slices++) {
             int most = caughtUp == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
-            if (!read(position, most)) {
+            try {
+                if (!read(position, most)) {
+                    return;
+                }
+            } catch (SynapException sealed) {
+                fallBehind();
                 return;
             }
             long awaited = reader.takeAwaited();
@@ -124,14 +131,28 @@ final class RoomFanOut {
         }
     }
 
-    /** Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false while a script holds the shard; all subscriptions are resumed after that. */
+    /** Events were sealed before the fan-out has read them. Each subscription waits for them itself, so that none at the end does. */
+    private void fallBehind() {
+        List<RoomSubscription> behind = List.copyOf(all.subList(0, caughtUp));
+        caughtUp = 0;
+        behind.forEach(RoomSubscription::resume);
+    }
+
+    /**
+     * Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false
+     * while a script holds the shard; all subscriptions are resumed after that.
+     *
+     * @throws SynapException as {@link io.synap.server.core.node.HistoryReader}
+     */
     boolean read(long from, int most) {
         try {
             if (reader.read(name, label, from, most)) {
                 return true;
             }
             gone();
-        } catch (ShardBusyException busy) {
+        } catch (HistoryMissException miss) {
+ throw miss;
+ } catch (ShardBusyException busy) {
             if (!awaitsScript) {
                 awaitsScript = true;
                 busy.whenFree(loop, this::afterScript);

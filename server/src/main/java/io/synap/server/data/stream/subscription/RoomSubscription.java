@@ -1,5 +1,7 @@
 package io.synap.server.data.stream.subscription;
 
+import java.util.concurrent.TimeUnit;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -24,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class RoomSubscription implements SubscriptionHandle {
     /** Slices that are read before the event loop serves other connections. */
     private static final int TURN_SLICES = 4;
+
+    /** The pause after a load of history that has timed out or was refused. */
+    private static final long RETRY_MILLIS = 100;
 
     /**
      * @param subscriber the subscriber_id of the client; may be empty
@@ -116,7 +121,7 @@ final class RoomSubscription implements SubscriptionHandle {
                 // The sink calls resume() when it has capacity.
                 return;
             }
-            if (!tail.read(next, most)) {
+            if (!read(most)) {
                 return;
             }
             long awaited = reader.takeAwaited();
@@ -142,6 +147,24 @@ final class RoomSubscription implements SubscriptionHandle {
             turning = true;
             EventLoopTimeSlices.next(sink.loop(), this::catchUp);
         }
+    }
+
+    /** Reads the next slice. A slow disk only delays the subscription; an unreadable file ends it. */
+    private boolean read(int most) {
+        try {
+            return tail.read(next, most);
+        } catch (HistoryMissException miss) {
+            turning = true;
+            miss.whenFree(sink.loop(), this::catchUp);
+        } catch (SynapException failed) {
+            if (failed.code() == ErrorCode.HISTORY_UNAVAILABLE) {
+                turning = true;
+                var _ = sink.loop().schedule(this::catchUp, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            } else {
+                end(failed);
+            }
+        }
+        return false;
     }
 
     /** Sends the slice that the fan-out has read, as far as the sink has capacity. */

@@ -1,0 +1,244 @@
+package io.synap.server.core.node;
+
+import io.synap.protocol.operation.OperationFlags;
+import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.Shard;
+import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
+import io.synap.engine.stream.ShardHistory;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.tiering.RunCacheMissException;
+import io.synap.protocol.tiering.RunRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads events that can be sealed, and translates the engine's cache misses. Confined to the thread of its accessor, which has the
+ * room's shard open.
+ *
+ * <p>A read throws {@link HistoryMissException} before any change, or HISTORY_UNAVAILABLE or HISTORY_UNREADABLE after its load has
+ * failed. A request that misses again also loads what it has missed before, so it completes however small the cache is. A transaction
+ * is repeated as a whole, so after its first change a read of sealed events throws NOT_SUPPORTED, whatever the cache holds.
+ */
+public final class HistoryReader {
+    /** What one request may pin. */
+    private static final long BYTES_MAX = 64L << 20;
+
+    /** How often one request is repeated. A script can ask for other events each time. */
+    private static final int ATTEMPTS_MAX = 256;
+
+    private final ShardAccessor access;
+
+    /** The load after which a read is being repeated. */
+    private @Nullable HistoryLoad loaded;
+
+    /** Whether the current request still needs all of that load. */
+    private boolean needsLoaded;
+
+    private boolean hasBegunCommand;
+
+    /** The ranges that the plan of {@link #together} has found. */
+    private final List<RunRange> planned = new ArrayList<>();
+
+    /** Whether the work of {@link #together} runs. */
+    private boolean isPinned;
+
+    HistoryReader(ShardAccessor access) {
+        this.access = access;
+    }
+
+    /**
+     * As {@link StreamRoom#read}, or for {@code back} as {@link StreamRoom#readBack}. It can end early. Outside a transaction the
+     * caller must keep the events, and continue with the next slice after a miss.
+     */
+    public long readSlice(
+            StreamRoom room, boolean back, long from, long to, int most, long bytesMost, OperationResultSink sink) {
+        if (room.sealedLength() == 0) {
+            return read(room, back, from, to, most, bytesMost, sink);
+        }
+        return slice(() -> read(room, back, from, to, most, bytesMost, sink));
+    }
+
+    /** As {@link #readSlice}, for any read of the open shard. */
+    public long slice(LongSupplier read) {
+        long result = translated(access.openShard(), read);
+        needsLoaded &= access.isInTransaction();
+        return result;
+    }
+
+    /** Reads all events between two offsets, up to a number. After a miss the caller must drop those that it has got. */
+    public void readAll(StreamRoom room, boolean back, long from, long to, int most, OperationResultSink sink) {
+        if (room.sealedLength() == 0) {
+            var _ = read(room, back, from, to, most, Long.MAX_VALUE, sink);
+            return;
+        }
+        int[] left = {most};
+        OperationResultSink counting = event -> {
+            left[0]--;
+            sink.value(event);
+        };
+        var _ = translated(access.openShard(), () -> {
+            long next = from;
+            while (next >= 0 && left[0] > 0) {
+                next = read(room, back, next, to, left[0], Long.MAX_VALUE, counting);
+            }
+            return next;
+        });
+    }
+
+    private static long read(
+            StreamRoom room, boolean back, long from, long to, int most, long bytesMost, OperationResultSink sink) {
+        return back ? room.readBack(from, to, most, bytesMost, sink) : room.read(from, to, most, bytesMost, sink);
+    }
+
+    /** As {@link StreamRoom#withFields}. */
+    public long withFields(StreamRoom room, long event) {
+        return room.sealedLength() == 0 ? event : translated(access.openShard(), () -> room.withFields(event));
+    }
+
+    /** Gets the sealed events that an operation delivers, directly before it is applied. */
+    void stage(Shard shard, long operation) {
+        ShardHistory history = shard.streams().history();
+        if (history.runCount() == 0 || isRepeat(shard, operation)) {
+            return;
+        }
+        var _ = translated(shard, () -> {
+            history.stage(operation, access.now(), false);
+            return 0;
+        });
+    }
+
+    /** A session answers the repeat of a request without events. */
+    private static boolean isRepeat(Shard shard, long operation) {
+        return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
+                && shard.sessions().requestStatus(operation) != RequestStatus.NEW;
+    }
+
+    /**
+     * Executes several operations that deliver events, so that none misses after another one has changed something. The caller's
+     * transaction holds their shards.
+     *
+     * @param plan calls {@link #plan} for each operation of the work
+     */
+    public void together(Runnable plan, Runnable work) {
+        List<RunRange> ranges;
+        try {
+            plan.run();
+            ranges = List.copyOf(planned);
+        } finally {
+            planned.clear();
+        }
+        if (ranges.isEmpty()) {
+            work.run();
+            return;
+        }
+        if (access.transaction.hasEffects() || bytes(ranges) > BYTES_MAX) {
+            throw translate(ranges);
+        }
+        try (HistoryLoad load = load(ranges, 0)) {
+            if (!load.isPinned()) {
+                throw translate(ranges);
+            }
+            isPinned = true;
+            work.run();
+        } finally {
+            isPinned = false;
+        }
+    }
+
+    /** Notes the sealed events that an operation would deliver, see {@link #together}. */
+    public void plan(long operation) {
+        ShardHistory history = access.shard(DataNode.shardIndex(operation)).streams().history();
+        history.refuseFields(true);
+        try {
+            history.stage(operation, access.now(), false);
+        } catch (RunCacheMissException needed) {
+            planned.addAll(needed.ranges());
+        } finally {
+            history.refuseFields(false);
+        }
+    }
+
+    /** The size of the sealed events that the plan has noted. */
+    public long plannedBytes() {
+        return bytes(planned);
+    }
+
+    private static long bytes(List<RunRange> ranges) {
+        return ranges.stream().mapToLong(RunRange::length).sum();
+    }
+
+    private long translated(Shard shard, LongSupplier read) {
+        ShardHistory history = shard.streams().history();
+        history.refuseFields(access.transaction.hasEffects() && !isPinned);
+        try {
+            return read.getAsLong();
+        } catch (RunCacheMissException miss) {
+            throw translate(miss.ranges());
+        } finally {
+            history.refuseFields(false);
+        }
+    }
+
+    private SynapException translate(List<RunRange> missed) {
+        if (access.transaction.hasEffects()) {
+            return new SynapException(
+                    ErrorCode.NOT_SUPPORTED,
+                    "a transaction or script cannot read sealed events after it has changed something; read them first");
+        }
+        HistoryLoad before = loaded;
+        SynapException failure = before == null ? null : before.failureOf(missed);
+        if (failure != null) {
+            loaded = null;
+            return failure;
+        }
+        List<RunRange> ranges = new ArrayList<>(missed);
+        int attempts = 1;
+        if (before != null && needsLoaded) {
+            ranges.addAll(before.ranges);
+            attempts += before.attempts;
+        }
+        // One event can exceed the limit.
+        if (attempts > ATTEMPTS_MAX || (ranges.size() > 1 && bytes(ranges) > BYTES_MAX)) {
+            return new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
+                            + ATTEMPTS_MAX + " steps; ask for less");
+        }
+        if (access.transaction.wasPaused) {
+            // The client's retry can find them in the cache.
+            load(ranges, 0).close();
+            return new SynapException(
+                    ErrorCode.HISTORY_UNAVAILABLE, "a long-running script cannot wait for sealed events; retry");
+        }
+        return new HistoryMissException(this, ranges, attempts);
+    }
+
+    HistoryLoad load(List<RunRange> ranges, int attempts) {
+        DataNode node = access.node;
+        return new HistoryLoad(Objects.requireNonNull(node.history().store()), ranges, node.historyTimeoutMillis, attempts);
+    }
+
+    /** Repeats a read after its load has ended, and closes the load. */
+    public void repeat(HistoryLoad load, Runnable read) {
+        loaded = load;
+        needsLoaded = true;
+        hasBegunCommand = false;
+        try (load) {
+            read.run();
+        } finally {
+            loaded = null;
+        }
+    }
+
+    /** Only the first command of a repeat is the one that has waited. The others follow it in a pipeline. */
+    void beginCommand() {
+        needsLoaded &= !hasBegunCommand;
+        hasBegunCommand = true;
+    }
+}
