@@ -116,7 +116,7 @@ public final class ShardAccessor {
         return batches;
     }
 
-    public HistoryReader history() {
+    public HistoryReader historyReader() {
  return history;
  }
 

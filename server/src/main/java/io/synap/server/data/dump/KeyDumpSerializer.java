@@ -131,7 +131,7 @@ public final class KeyDumpSerializer implements ResumableCommand {
         StreamEventFieldCursor cursor = new StreamEventFieldCursor();
         if (room.length() > 0) {
             long last = StoredStreamEvent.offset(room.lastEvent());
-            access.history().readAll(room, false, room.firstOffset(), last, Integer.MAX_VALUE, event -> {
+            access.historyReader().readAll(room, false, room.firstOffset(), last, Integer.MAX_VALUE, event -> {
                 reserve(StoredStreamEvent.fieldsLength(event));
                 List<byte[]> fields = new ArrayList<>();
                 for (cursor.of(event); cursor.next(); ) {

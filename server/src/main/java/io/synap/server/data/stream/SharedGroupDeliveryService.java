@@ -74,7 +74,7 @@ public final class SharedGroupDeliveryService {
         }
         access.begin(rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
         try {
-            access.history().together(() -> plan(plan), work);
+            access.historyReader().together(() -> plan(plan), work);
         } finally {
             access.commit();
         }
@@ -297,7 +297,7 @@ public final class SharedGroupDeliveryService {
         if (!isPlanning) {
             return access.write(operation, sink);
         }
-access.history().plan(operation);
+access.historyReader().plan(operation);
         return new OperationOutcome();
     }
 }

@@ -154,7 +154,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             }
             ShardStreamStore space = shard.streams();
             store.batch().begin(space, 1, 0);
-            return store.access().history().slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
+            return store.access().historyReader().slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
         } finally {
             store.access().close();
         }

@@ -175,7 +175,7 @@ public final class CorrelationIdSearch {
                 }
                 ShardStreamStore space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                return store.access().history().slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
+                return store.access().historyReader().slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
             } finally {
                 store.access().close();
             }

@@ -171,13 +171,13 @@ public final class RespStreamReader {
     /** Writes events into a reply; see {@link HistoryReader#readAll}. */
     public void readAll(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most) {
         target = into;
-        access.history().readAll(room, back, from, to, most, write);
+        access.historyReader().readAll(room, back, from, to, most, write);
     }
 
     /** Writes events into a reply; see {@link HistoryReader#readSlice}. */
     long readSlice(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most, long bytesMost) {
         target = into;
-        return access.history().readSlice(room, back, from, to, most, bytesMost, write);
+        return access.historyReader().readSlice(room, back, from, to, most, bytesMost, write);
     }
 
     /** Resets {@link #counted}. */

@@ -207,7 +207,7 @@ public final class StreamServiceAdapter {
             if (open == null || open.epoch() != epoch) {
                 return -1;
             }
-            return access().history().readSlice(open, back, first, last, most, bytesMost, batch);
+            return access().historyReader().readSlice(open, back, first, last, most, bytesMost, batch);
         } finally {
             commands.close();
         }
@@ -225,7 +225,7 @@ public final class StreamServiceAdapter {
                 throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
             }
             batch.begin(access().openShard().streams(), 1, 0);
-            batch.value(access().history().withFields(open, event));
+            batch.value(access().historyReader().withFields(open, event));
             return RoomIdentity.of(open);
         });
     }

@@ -105,7 +105,7 @@ final class RespXInfoCommand {
         if (event == 0) {
             reply.nullBulk();
         } else {
-            reader.write(reply, reader.access().history().withFields(room, event));
+            reader.write(reply, reader.access().historyReader().withFields(room, event));
         }
     }
 

@@ -135,7 +135,7 @@ final class RespXReadGroupCommand {
 
     private void plan(Request request) {
         for (int i = 0; i < request.rooms.size(); i++) {
-            if (!request.unread[i] || reader.access().history().plannedBytes() <= REPLY_BYTES) {
+            if (!request.unread[i] || reader.access().historyReader().plannedBytes() <= REPLY_BYTES) {
                 roomName.set(request.rooms.get(i));
                 groupName.set(request.group);
                 var _ = deliver(request, i, ShardAccessor.noSink());

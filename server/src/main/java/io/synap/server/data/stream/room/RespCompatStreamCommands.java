@@ -103,7 +103,7 @@ final class RespCompatStreamCommands {
             batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
                 long end = room.readOutlines(from, room.nextOffset() - 1, most, READ_BYTES_MAX, ShardAccessor.noSink());
- reader.access().history().readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
+ reader.access().historyReader().readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
             }
         } finally {
             reader.close();

@@ -192,7 +192,7 @@ public final class RemotePartitionReader {
                 readSlice(read);
             } else {
                 loads.remove(read);
-                rooms.access().history().repeat(load, () -> readSlice(read));
+                rooms.access().historyReader().repeat(load, () -> readSlice(read));
             }
             return ShardGroupRpcCodec.bytes(reader::writeTo);
         } catch (HistoryMissException miss) {
