@@ -1,0 +1,153 @@
+package io.synap.server.data.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Random commands give the same replies on rooms with and without history. In a command, @ begins the name of a room. */
+class HistoryComparisonTest {
+    private static final int COMMANDS = Integer.getInteger("synap.commands", 400);
+    private static final int EVENTS = 1200;
+
+    /** Times, epochs and the cursors of searches differ between rooms. */
+    private static final Pattern VARYING = Pattern.compile("(?<=\"(timestamp|lease_ends_at|died_at|handed_out_at|ended_at)\":)\\d+"
+            + "|(?<=(timestamp|seen-time|active-time), )\\d+|(?<=@\\d):\\d+(?=:)|(?<=[ ,])\\d{13}\\b");
+
+    private final long seed = Long.getLong("synap.seed", System.nanoTime());
+    private final SplittableRandom random = new SplittableRandom(seed);
+    private int lastId;
+
+    @Test
+    void repliesAreThoseOfARoomInMemory(@TempDir Path folder) throws IOException {
+        LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
+        try (HistoryServer server = new HistoryServer(folder)) {
+            for (int room = 0; room < 2; room++) {
+                server.call("SCREATE sealed" + room + " MEMORYBYTES 1");
+                compare(server, "XGROUP CREATE @" + room + " g 0 MKSTREAM");
+                server.ask("PUT /streams/sealed" + room + "/groups/h {'max_deliveries':2,'lease_ms':3600000}");
+                server.ask("PUT /streams/memory" + room + "/groups/h {'max_deliveries':2,'lease_ms':3600000}");
+            }
+            for (int i = 0; i < EVENTS; i++) {
+                compare(server, append());
+            }
+            HistoryServer.awaitSealed(server.node());
+            for (int i = 0; i < COMMANDS; i++) {
+                compare(server, random.nextInt(4) == 0 ? request() : command());
+            }
+            assertThat(server.store().stats().cacheMisses()).isGreaterThan(COMMANDS / 10);
+        }
+    }
+
+    private static void compare(HistoryServer server, String command) throws IOException {
+        String expected = reply(server, command, "memory");
+        String actual = reply(server, command, "sealed");
+        if (!actual.equals(expected)) {
+            assertThat(shortened(actual)).as(shortened(command)).isEqualTo(shortened(expected));
+            assertThat(actual).as(shortened(command)).isEqualTo(expected);
+        }
+    }
+
+    private static String shortened(String text) {
+        return text.replaceAll("[a-z0-9]{100,}", "…");
+    }
+
+    private static String reply(HistoryServer server, String command, String prefix) throws IOException {
+        String named = command.replace("@", prefix);
+        Object reply = null;
+        if (named.contains(" /")) {
+            reply = server.ask(named);
+        } else {
+            for (String each : named.split(";", -1)) {
+                reply = server.call(each);
+            }
+        }
+        assertThat(reply).as(command).isNotInstanceOf(RespClient.ErrorReply.class);
+        return VARYING.matcher(String.valueOf(reply).replace(prefix, "@")).replaceAll("");
+    }
+
+    private String append() {
+        int length = switch (random.nextInt(200)) {
+            case 0 -> 150_000;
+            case 1, 2 -> 20_000;
+            default -> random.nextInt(2000);
+        };
+        String value = "v" + Long.toString(random.nextLong(1L << 60), 36).repeat(length / 12);
+        return "XADD " + room() + " " + ++lastId + "-0 data " + value + " other x correlation_id c" + lastId % 50;
+    }
+
+    private String command() {
+        String room = room();
+        String group = room + " g c" + random.nextInt(2);
+        String reader = "XREADGROUP GROUP g c" + random.nextInt(2) + " COUNT " + count();
+        return switch (random.nextInt(22)) {
+            case 0, 1 -> append();
+            case 2, 3 -> "XRANGE " + room + " " + id() + " + COUNT " + count();
+            case 4 -> "XREVRANGE " + room + " " + id() + " - COUNT " + count();
+            case 5 -> "XREAD COUNT " + count() + " BLOCK 1 STREAMS " + room + " " + id();
+            case 6 -> "XREAD COUNT " + count() + " STREAMS @0 @1 " + id() + " " + id();
+            case 7 -> "XDEL " + room + " " + ids(20);
+            case 8 -> "XTRIM " + room + " MINID " + random.nextInt(lastId / 8);
+            case 9 -> "XINFO STREAM " + room + pick("", " FULL COUNT 20");
+            case 10 -> "SREAD " + room + " s " + offset() + " " + count();
+            case 11, 12 -> reader + pick("", " NOACK") + " STREAMS " + room + " >";
+            case 13 -> reader + " STREAMS " + room + " " + id();
+            case 14 -> reader + " STREAMS @0 @1 " + pick(">", "0") + " " + pick(">", "0");
+            case 15 -> "XCLAIM " + group + " 0 " + ids(count()) + pick("", " FORCE", " JUSTID");
+            case 16 -> "XAUTOCLAIM " + group + " 0 " + id() + " COUNT " + count() + pick("", " JUSTID");
+            case 17 -> "XACK " + room + " g " + ids(100);
+            case 18 -> "XGROUP SETID " + room + " g " + id();
+            case 19 -> "MULTI;XRANGE @0 " + id() + " + COUNT " + count() + ";XREVRANGE @1 " + id() + " - COUNT 3;EXEC";
+            case 20 -> "MULTI;XRANGE @0 " + id() + " + COUNT 2;" + reader + " STREAMS " + room + " >;EXEC";
+            default -> "XPENDING " + room + " g";
+        };
+    }
+
+    private String request() {
+        String room = " /streams/" + room();
+        String receipts = IntStream.range(0, 100).mapToObj(_ -> "'" + offset() + "'").collect(Collectors.joining(","));
+        return switch (random.nextInt(9)) {
+            case 0 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + pick("", "&wait_ms=1");
+            case 1 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + "&reverse=true";
+            case 2 -> "GET" + room + "/events/" + offset();
+            case 3 -> "GET" + room + "/events?limit=1000&correlation_id=c" + random.nextInt(50);
+            case 4, 5 -> "POST" + room + "/groups/h/receive {'consumer':'c','limit':" + count() + pick("}", ",'wait_ms':1}");
+            case 6 -> "POST" + room + "/groups/h/" + pick("nack", "reject", "ack") + " {'receipts':[" + receipts + "]}";
+            case 7 -> "POST /command {'command':'stream.group.redrive','payload':{'room':'" + room() + "','group':'h','offsets':[" + receipts.replace("'", "") + "]}}";
+            default -> "POST /command {'command':'redis.call','payload':{'args':['XRANGE','" + room() + "','" + id() + "','+','COUNT','" + count() + "']}}";
+        };
+    }
+
+    private String pick(String... choices) {
+        return List.of(choices).get(random.nextInt(choices.length));
+    }
+
+    private String room() {
+        return pick("@0", "@1");
+    }
+
+    private int id() {
+        return 1 + random.nextInt(lastId);
+    }
+
+    private String ids(int count) {
+        return IntStream.range(0, count).mapToObj(_ -> id() + "-0").collect(Collectors.joining(" "));
+    }
+
+    private int offset() {
+        return random.nextInt(lastId / 2);
+    }
+
+    private int count() {
+        return 1 + random.nextInt(random.nextInt(8) == 0 ? 400 : 12);
+    }
+}
