@@ -28,6 +28,10 @@ public final class StreamCliOptions {
                     "Maximum size of all events, such as 64MB; 0 for no limit."),
             CliParameter.time(
                     "--keep-for TIME", "retention.age_ms", "Maximum age of events, such as 7d; 0 for no limit."),
+            CliParameter.size(
+                    "--memory-bytes BYTES",
+                    "retention.memory_bytes",
+                    "Size of the newest events, which stay in memory; older ones move to disk. 0 keeps all in memory."),
             CliParameter.choice(
                     "--compaction HOW",
                     "compaction",

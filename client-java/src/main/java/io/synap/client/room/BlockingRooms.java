@@ -30,6 +30,11 @@ public final class BlockingRooms<T> {
         Caller.await(rooms.create(room, settings));
     }
 
+    /** See {@link Rooms#create(String, RoomSettings, long)}. */
+    public void create(String room, RoomSettings settings, long memoryBytes) {
+        Caller.await(rooms.create(room, settings, memoryBytes));
+    }
+
     /** See {@link Rooms#getOrCreate(String)}. */
     public boolean getOrCreate(String room) {
         return Caller.await(rooms.getOrCreate(room));
@@ -38,6 +43,16 @@ public final class BlockingRooms<T> {
     /** See {@link Rooms#getOrCreate(String, RoomSettings)}. */
     public boolean getOrCreate(String room, RoomSettings settings) {
         return Caller.await(rooms.getOrCreate(room, settings));
+    }
+
+    /** See {@link Rooms#getOrCreate(String, RoomSettings, long)}. */
+    public boolean getOrCreate(String room, RoomSettings settings, long memoryBytes) {
+        return Caller.await(rooms.getOrCreate(room, settings, memoryBytes));
+    }
+
+    /** See {@link Rooms#history}. */
+    public RoomHistory history(String room) {
+        return Caller.await(rooms.history(room));
     }
 
     /** See {@link Rooms#delete}. */

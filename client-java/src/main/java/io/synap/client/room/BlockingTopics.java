@@ -29,6 +29,11 @@ public final class BlockingTopics<T> {
         Caller.await(topics.create(topic, partitions, settings));
     }
 
+    /** See {@link Topics#create(String, int, RoomSettings, long)}. */
+    public void create(String topic, int partitions, RoomSettings settings, long memoryBytes) {
+        Caller.await(topics.create(topic, partitions, settings, memoryBytes));
+    }
+
     /** See {@link Topics#delete}. */
     public void delete(String topic) {
         Caller.await(topics.delete(topic));

@@ -41,7 +41,16 @@ public record RoomSettings(
     }
 
     Arguments addTo(Arguments arguments) {
-        Arguments retention = Arguments.none();
+        return addWith(arguments, Arguments.none());
+    }
+
+    Arguments addTo(Arguments arguments, long memoryBytes) {
+        return addWith(
+                arguments,
+                Arguments.none().integer("memory_bytes", RoomArgumentChecks.notNegative("memoryBytes", memoryBytes)));
+    }
+
+    private Arguments addWith(Arguments arguments, Arguments retention) {
         events.ifPresent(most -> retention.integer("count", most));
         bytes.ifPresent(most -> retention.integer("bytes", most));
         age.ifPresent(longest -> retention.integer("age_ms", longest.toMillis()));

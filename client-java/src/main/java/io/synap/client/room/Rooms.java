@@ -104,6 +104,15 @@ public final class Rooms<T> {
         return caller.call(ClientRoomCommands.CREATE, settings.addTo(of(room)), ClientRoomCommands.DONE);
     }
 
+    /**
+     * Creates a room with history on disk.
+     *
+     * @param memoryBytes see {@link #getOrCreate(String, RoomSettings, long)}
+     */
+    public CompletionStage<Void> create(String room, RoomSettings settings, long memoryBytes) {
+        return caller.call(ClientRoomCommands.CREATE, settings.addTo(of(room), memoryBytes), ClientRoomCommands.DONE);
+    }
+
     /** Creates a room if it does not exist; returns whether it was created. */
     public CompletionStage<Boolean> getOrCreate(String room) {
         return getOrCreate(room, RoomSettings.unchanged());
@@ -111,10 +120,29 @@ public final class Rooms<T> {
 
     /** Creates a room, or changes the settings of an existing one; returns whether it was created. */
     public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings) {
+        return getOrCreate(settings.addTo(of(room)));
+    }
+
+    /**
+     * As {@link #getOrCreate(String, RoomSettings)}, with history on disk. The server needs persistence.
+     *
+     * @param memoryBytes the size of the newest events, which stay in memory; older ones are sealed to disk. With 0, no further
+     *     events are sealed.
+     */
+    public CompletionStage<Boolean> getOrCreate(String room, RoomSettings settings, long memoryBytes) {
+        return getOrCreate(settings.addTo(of(room), memoryBytes));
+    }
+
+    private CompletionStage<Boolean> getOrCreate(Arguments arguments) {
         return caller.call(
                 ClientRoomCommands.GET_OR_CREATE,
-                settings.addTo(of(room)),
+                arguments,
                 payload -> payload.get("created").tree().flag());
+    }
+
+    /** How much of a room is in memory, and how much on disk. */
+    public CompletionStage<RoomHistory> history(String room) {
+        return caller.call(ClientRoomCommands.INFO, of(room), payload -> RoomHistory.read(payload.tree()));
     }
 
     /** Deletes a room with its events and groups. Fails with ROOM_NOT_FOUND if it does not exist. */

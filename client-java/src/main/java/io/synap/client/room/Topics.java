@@ -48,9 +48,18 @@ public final class Topics<T> {
      */
     public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings) {
         return caller.call(
+                ClientRoomCommands.TOPIC_CREATE, settings.addTo(of(topic, partitions)), ClientRoomCommands.DONE);
+    }
+
+    /**
+     * Creates a topic with history on disk.
+     *
+     * @param memoryBytes for each partition, see {@link Rooms#getOrCreate(String, RoomSettings, long)}
+     */
+    public CompletionStage<Void> create(String topic, int partitions, RoomSettings settings, long memoryBytes) {
+        return caller.call(
                 ClientRoomCommands.TOPIC_CREATE,
-                settings.addTo(
-                        of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions))),
+                settings.addTo(of(topic, partitions), memoryBytes),
                 ClientRoomCommands.DONE);
     }
 
@@ -116,6 +125,10 @@ public final class Topics<T> {
     /** The room that contains the partition's events. */
     public static String room(String topic, int partition) {
         return RoomArgumentChecks.named("topic", topic) + "/" + RoomArgumentChecks.notNegative("partition", partition);
+    }
+
+    private static Arguments of(String topic, int partitions) {
+        return of(topic).integer("num_partitions", RoomArgumentChecks.positive("partitions", partitions));
     }
 
     private static Arguments of(String topic) {

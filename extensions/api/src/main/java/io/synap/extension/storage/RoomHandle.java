@@ -50,6 +50,11 @@ public sealed class RoomHandle permits CompactedTable {
         return rooms.getOrCreate(name, settings);
     }
 
+    /** As {@link #getOrCreate(RoomSettings)}, with history on disk. That must be {@linkplain ExtensionHistory#isAvailable available}. */
+    public boolean getOrCreate(RoomSettings settings, long memoryBytes) {
+        return rooms.getOrCreate(name, settings, memoryBytes);
+    }
+
     public void deleteIfExists() {
         StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
     }
