@@ -46,7 +46,13 @@ export interface LiveEvent<T = unknown> extends RoomEvent<T> {
 
 export interface RoomSettings {
   /** The events to keep; 0 means unlimited. */
-  retention?: { count?: number; bytes?: number; ageMs?: number };
+  retention?: {
+    count?: number;
+    bytes?: number;
+    ageMs?: number;
+    /** The size of the newest events, which stay in memory; older ones move to disk. */
+    memoryBytes?: number;
+  };
   compaction?: 'none' | 'key';
 }
 

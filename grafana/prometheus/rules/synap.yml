@@ -204,6 +204,32 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} writes data, but has taken no snapshot for four hours'
           runbook_url: docs/operations/alerts.md#synapsnapshotold
+      - alert: SynapHistoryDamaged
+        expr: |
+          synap_history_unavailable_files > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} history files of {{ $labels.instance }} are damaged or missing'
+          runbook_url: docs/operations/alerts.md#synaphistorydamaged
+      - alert: SynapHistoryDiskFull
+        expr: |
+          synap_history_disk_full == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} refuses appends to rooms with history, because its disk is nearly full'
+          runbook_url: docs/operations/alerts.md#synaphistorydiskfull
+      - alert: SynapSealingBehind
+        expr: |
+          rate(synap_history_append_waits_total[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'appends to {{ $labels.instance }} wait, because its disk cannot keep up with sealing'
+          runbook_url: docs/operations/alerts.md#synapsealingbehind
       - alert: SynapCertificateExpires
         expr: |
           synap_tls_certificate_expiration_timestamp_seconds - time() < 14 * 86400

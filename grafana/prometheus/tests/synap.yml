@@ -480,6 +480,57 @@ tests:
             exp_annotations:
               summary: 'ill writes data, but has taken no snapshot for four hours'
               runbook_url: docs/operations/alerts.md#synapsnapshotold
+  - name: SynapHistoryDamaged
+    interval: 1m
+    input_series:
+      - series: 'synap_history_unavailable_files{instance="ill"}'
+        values: '2x60'
+      - series: 'synap_history_unavailable_files{instance="well"}'
+        values: '0x60'
+    alert_rule_test:
+      - alertname: SynapHistoryDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: critical
+            exp_annotations:
+              summary: '2 history files of ill are damaged or missing'
+              runbook_url: docs/operations/alerts.md#synaphistorydamaged
+  - name: SynapHistoryDiskFull
+    interval: 1m
+    input_series:
+      - series: 'synap_history_disk_full{instance="ill"}'
+        values: '1x60'
+      - series: 'synap_history_disk_full{instance="well"}'
+        values: '0x60'
+    alert_rule_test:
+      - alertname: SynapHistoryDiskFull
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: critical
+            exp_annotations:
+              summary: 'ill refuses appends to rooms with history, because its disk is nearly full'
+              runbook_url: docs/operations/alerts.md#synaphistorydiskfull
+  - name: SynapSealingBehind
+    interval: 1m
+    input_series:
+      - series: 'synap_history_append_waits_total{instance="ill"}'
+        values: '0+10x60'
+      - series: 'synap_history_append_waits_total{instance="well"}'
+        values: '7x60'
+    alert_rule_test:
+      - alertname: SynapSealingBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels:
+              instance: ill
+              severity: warning
+            exp_annotations:
+              summary: 'appends to ill wait, because its disk cannot keep up with sealing'
+              runbook_url: docs/operations/alerts.md#synapsealingbehind
   - name: SynapCertificateExpires
     interval: 1m
     input_series:

@@ -14,7 +14,7 @@
   import NewGroup from './NewGroup.svelte';
   import PastEvents from './PastEvents.svelte';
   import Publish from './Publish.svelte';
-  import { keeps } from './retention';
+  import { keeps, tiers } from './retention';
   import Settings from './Settings.svelte';
 
   let { room }: { room: string } = $props();
@@ -60,6 +60,7 @@
     facts={[
       { name: 'Events', value: count(length), note: length ? `offsets ${first_offset} to ${next_offset - 1}` : '' },
       { name: 'Size', value: bytes(info.value.bytes), note: `keeps ${keeps(info.value)}` },
+      ...tiers(info.value, info.value.bytes, info.value.sealed_bytes ?? 0),
       {
         name: 'Oldest event age',
         value: duration(oldest_event_at && Math.max(0, Date.now() - oldest_event_at)),

@@ -12,6 +12,7 @@
   let count = $state<number>();
   let bytes = $state<number>();
   let ageMs = $state<number>();
+  let memoryBytes = $state<number>();
   let compacted = $state(false);
 
   function fill() {
@@ -20,11 +21,14 @@
     count = present.retention.count ?? undefined;
     bytes = present.retention.bytes ?? undefined;
     ageMs = present.retention.age_ms ?? undefined;
+    memoryBytes = present.retention.memory_bytes;
     compacted = present.compaction === 'key';
   }
 
   async function run() {
-    const retention = { count: count ?? 0, bytes: bytes ?? 0, age_ms: ageMs ?? 0 };
+    // Sent only if it is or was set, because the leader can be of a version that does not know it.
+    const history = memoryBytes || present?.retention.memory_bytes ? { memory_bytes: memoryBytes ?? 0 } : {};
+    const retention = { count: count ?? 0, bytes: bytes ?? 0, age_ms: ageMs ?? 0, ...history };
     const shown = present?.room ?? nameOf(name);
     const settings = { [kind]: shown, retention, compaction: compacted ? 'key' : 'none' };
     if (present) {
@@ -72,6 +76,15 @@
     placeholder="no limit"
     hint="A day has 86400000."
     bind:value={ageMs}
+  />
+  <Field
+    name="memory_bytes"
+    label="In memory (bytes)"
+    type="number"
+    min={0}
+    placeholder="everything"
+    hint={kind === 'topic' ? 'For each partition. Older events move to disk.' : 'Older events move to disk.'}
+    bind:value={memoryBytes}
   />
   <Field name="compaction" label="Compact by key" type="checkbox" bind:value={compacted} />
 </Action>

@@ -9,7 +9,7 @@
   import { exclusiveGroups } from './groups';
   import NewGroup from './NewGroup.svelte';
   import Publish from './Publish.svelte';
-  import { keeps } from './retention';
+  import { keeps, tiers } from './retention';
 
   let { topic }: { topic: string } = $props();
 
@@ -54,6 +54,7 @@
       { name: 'Partitions', value: count(stats.value.partitions.length), note: 'each is a room' },
       { name: 'Events', value: count(total(stats.value, 'message_count')) },
       { name: 'Size', value: bytes(total(stats.value, 'total_bytes')), note: `each keeps ${keeps(stats.value)}` },
+      ...tiers(stats.value, total(stats.value, 'total_bytes'), total(stats.value, 'sealed_bytes')),
     ]}
   />
   <Table label="Partitions" rows={stats.value.partitions} {columns} key={({ room }) => room} lines={8} empty="None." />

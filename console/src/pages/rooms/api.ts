@@ -6,7 +6,7 @@ import { synap } from '$lib/session.svelte';
 import { SynapError } from 'synap-client';
 
 export interface Retained {
-  retention: { count: number | null; bytes: number | null; age_ms: number | null };
+  retention: { count: number | null; bytes: number | null; age_ms: number | null; memory_bytes?: number };
   compaction: string;
 }
 
@@ -16,6 +16,8 @@ export interface Room extends Retained {
   epoch: number;
   length: number;
   bytes: number;
+  /** The part of `bytes` that is on disk. Only a room with history has it. */
+  sealed_bytes?: number;
   first_offset: number;
   next_offset: number;
   oldest_event_at: number | null;
@@ -23,7 +25,14 @@ export interface Room extends Retained {
 
 export interface Topic extends Retained {
   topic: string;
-  partitions: { partition_id: number; room: string; message_count: number; total_bytes: number; next_offset: number }[];
+  partitions: {
+    partition_id: number;
+    room: string;
+    message_count: number;
+    total_bytes: number;
+    sealed_bytes?: number;
+    next_offset: number;
+  }[];
 }
 
 export interface Page<T> {

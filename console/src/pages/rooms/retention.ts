@@ -11,3 +11,14 @@ export function keeps({ retention, compaction }: Retained): string {
   ];
   return limits.filter(Boolean).join(', ') || 'everything';
 }
+
+/** The tiles that divide the size of a room or a topic into memory and disk; none without history. */
+export function tiers({ retention }: Retained, total: number, sealed: number) {
+  if (!retention.memory_bytes && !sealed) return [];
+
+  const setting = retention.memory_bytes ? `seals above ${bytes(retention.memory_bytes)}` : 'sealing is off';
+  return [
+    { name: 'In memory', value: bytes(total - sealed), note: setting },
+    { name: 'On disk', value: bytes(sealed), note: 'sealed events, before compression' },
+  ];
+}
