@@ -127,6 +127,6 @@ export async function each<T>(all: string[], about: (name: string) => Promise<T>
   return answers.filter((answer) => answer !== undefined);
 }
 
-export function total({ partitions }: Topic, figure: 'message_count' | 'total_bytes'): number {
-  return partitions.reduce((sum, partition) => sum + partition[figure], 0);
+export function total({ partitions }: Topic, figure: 'message_count' | 'total_bytes' | 'sealed_bytes'): number {
+  return partitions.reduce((sum, partition) => sum + (partition[figure] ?? 0), 0);
 }

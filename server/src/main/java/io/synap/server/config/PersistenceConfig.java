@@ -28,4 +28,6 @@ public record PersistenceConfig(
                         + "full.")
         long ringBytes,
 
-        SnapshotConfig snapshot) {}
+        SnapshotConfig snapshot,
+
+        HistoryConfig history) {}

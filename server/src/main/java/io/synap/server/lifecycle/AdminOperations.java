@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.DataDirectory;
@@ -249,6 +250,7 @@ final class AdminOperations {
         facts.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
         facts.put("synap_history", persistence.history().id());
         facts.put("synap_log_fsyncs", persistence.log().syncs());
+        new HistoryMetrics(storage.node()).addInfo(facts);
         return facts;
     }
 

@@ -22,7 +22,7 @@ import io.synap.server.core.socket.ProxyEnvironment;
 import io.synap.server.lifecycle.extension.ExtensionCaller;
 import io.synap.server.lifecycle.extension.ExtensionConfigMapper;
 import io.synap.server.lifecycle.extension.ExtensionHost;
-import io.synap.server.lifecycle.extension.NodeHistory;
+import io.synap.server.lifecycle.extension.ExtensionHistoryAdapter;
 import io.synap.server.lifecycle.family.HandlerDependencies;
 import io.synap.server.lifecycle.network.HttpAndMailSender;
 import io.synap.server.lifecycle.network.LogSourceSockets;
@@ -78,7 +78,7 @@ public final class ExtensionWiring implements AutoCloseable {
                             network,
                             new HttpAndMailSender(network, config),
                             new AccountPasswords(),
-                            NodeHistory.of(node, data),
+                            ExtensionHistoryAdapter.of(node.history(), data),
                             (ExtensionFeatureLevel) level -> node.featureLevel().use(level, node.leadership() != null),
                             (ExtensionStorageBudget)
                                     name -> node.budget().logs().freeBytes(node, name),

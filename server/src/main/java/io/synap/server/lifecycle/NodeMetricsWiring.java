@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.durability.PersistenceMetrics;
@@ -28,6 +29,7 @@ final class NodeMetricsWiring {
         telemetry.add(new ServerInfoMetrics(storage.node()));
         telemetry.add(new KeyspaceMetrics(storage.node(), expiry));
         telemetry.add(new PersistenceMetrics(storage.persistence()));
+        telemetry.add(new HistoryMetrics(storage.node()));
         telemetry.add(new QueueMetrics(storage.node(), commandMetrics.names(ResourceMetricFamily.QUEUE)));
         telemetry.add(new EventLoopLagMetrics(VertxInternals.eventLoops(vertx)));
         telemetry.add(new ChangeFeedMetrics(changes));

@@ -1,5 +1,8 @@
 package io.synap.server.lifecycle;
 
+import io.synap.server.config.HistoryConfig;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.core.tiering.SealingThread;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
@@ -69,6 +72,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private final @Nullable ReplicatedLog replicatedLog;
 
     private final @Nullable ReplicaRegistry replicas;
+    private final @Nullable SealingThread sealing;
 
     private NodeStorage(
             StorageEngine engine,
@@ -85,6 +89,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         this.following = following;
         this.replicatedLog = replicatedLog;
         this.replicas = replicas;
+        this.sealing = persistence == null ? null : new SealingThread(node, persistence.runs());
     }
 
     /** Recovers the content of the data directory, if persistence is enabled. */
@@ -236,8 +241,10 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 random);
         node.limit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
         OffHeapMemberBuffer.allow(config.limits().transactionBytesMax());
-        if (log != null) {
-            log.onFailure(node::fault);
+        if (persistence != null) {
+            persistence.log().onFailure(node::fault);
+            persistence.runs().change(historyOptions(config));
+            node.history().use(persistence.runs());
         }
         node.notifications().enable(config.pubsub().notices());
         return node;
@@ -325,6 +332,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 !following.isPrimary() || config.cluster().enabled());
     }
 
+    /** The data folder must exist. */
+    private static RunStoreOptions historyOptions(SynapConfig config) {
+        HistoryConfig history = config.persistence().history();
+        return new RunStoreOptions(
+                history.cacheBytes(config.memoryLimitBytes()),
+                history.diskReserveBytes(config.persistence().dir().toFile().getTotalSpace()));
+    }
+
     private static SnapshotOptions snapshotOptions(SynapConfig config) {
         return new SnapshotOptions(
                 config.persistence().snapshot().logBytes(),
@@ -343,6 +358,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
             persistence.snapshots().change(snapshotOptions(config));
+            persistence.runs().change(historyOptions(config));
             persistence.log().holds().limit(config.replication().logBytesMax());
         }
     }
@@ -413,8 +429,16 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         }
     }
 
+    /** Stops sealing, which writes to the log. */
+    void stopSealing() {
+        if (sealing != null) {
+            sealing.close();
+        }
+    }
+
     /** As {@link #close}, but keeps the memory. A thread that still read it after it was freed would end the process. */
     void closeFiles() throws IOException {
+        stopSealing();
         node.records().close();
         if (persistence != null) {
             persistence.close();

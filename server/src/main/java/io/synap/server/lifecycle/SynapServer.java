@@ -469,6 +469,7 @@ public final class SynapServer {
             audit.close();
         }
         expiry.close();
+        storage.stopSealing();
         // After everything that writes, so that replicas have all that was acknowledged.
         stopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
         clean &= stopped;

@@ -70,6 +70,7 @@ public final class DataNode {
     private final ClientRegistry clients = new ClientRegistry();
     private final SystemRecordService records = new SystemRecordService(this);
     private final FeatureLevel featureLevel = new FeatureLevel(records);
+    private final NodeHistory history = new NodeHistory(this);
     private final NodeRoleState role = new NodeRoleState();
     /** The last log position of each shard; guarded by the shard's lock. */
     private final long[] appendedPositions = new long[HashSlots.SHARDS * STRIDE];
@@ -278,6 +279,10 @@ public final class DataNode {
     /** Sets the replicas of this node, before clients are served. */
     public void setReplicas(ReplicaRegistry all) {
         replicas = all;
+    }
+
+    public NodeHistory history() {
+        return history;
     }
 
     public KeyChangeNotifier keyChanges() {

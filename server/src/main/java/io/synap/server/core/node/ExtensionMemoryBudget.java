@@ -250,7 +250,7 @@ public final class ExtensionMemoryBudget {
         return LimitHitCounter.LOGS_STORED.refuses(new SynapException(code, message));
     }
 
-    /** Trims the largest evictable room if a limit is exceeded, and returns the freed bytes. */
+    /** Seals or trims the largest evictable room if a limit is exceeded, and returns the freed bytes. */
     private long evict(
             ExtensionMemoryUsage.Totals all,
             Entry grown,
@@ -278,6 +278,13 @@ public final class ExtensionMemoryBudget {
             StreamRoom room = shard.streams().tables().of(0).find(name);
             if (room == null || !ExtensionMemoryUsage.isEvictable(room)) {
                 return 0;
+            }
+            if (room.config().memoryBytes() > 0) {
+                // A trim would remove sealed events, which frees almost no memory.
+                NodeHistory history = access.history();
+                long sealed = history.canSeal() ? history.sealer().seal(SHARD, name, access) : 0;
+                victim.add(-sealed);
+                return sealed;
             }
             freed = Math.min(room.bytes(), Math.min(wanted, excess));
             kept = room.bytes() - freed;

@@ -37,7 +37,7 @@ final class ExtensionMemoryUsage {
         JOB_QUEUE,
         JOB_LEDGER,
         PATTERNS,
-        /** Data with a retention by size. */
+        /** Data with a retention by size, or with history on disk. */
         EVICTABLE,
         /** Data that stays until a user or its age removes it. */
         PINNED
@@ -119,7 +119,7 @@ final class ExtensionMemoryUsage {
     ExtensionMemoryUsage(Shard shard) {
         byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
         for (StreamRoom room : shard.streams().after(prefix)) {
-            if (!count(room.name(), room.bytes(), room)) {
+            if (!count(room.name(), room.unsealedBytes() + room.outlineBytes(), room)) {
                 break;
             }
         }
@@ -131,7 +131,7 @@ final class ExtensionMemoryUsage {
     }
 
     static boolean isEvictable(StreamRoom room) {
-        return room.config().bytesMax() > 0 && !room.hasProtectedEvents();
+        return room.config().memoryBytes() > 0 || (room.config().bytesMax() > 0 && !room.hasProtectedEvents());
     }
 
     private boolean count(byte[] encoded, long bytes, @Nullable StreamRoom room) {

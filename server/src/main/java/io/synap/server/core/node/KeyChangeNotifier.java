@@ -119,7 +119,7 @@ public final class KeyChangeNotifier {
                 notifyCaches(shard, Bytes.of(RawMemory.toArray(at + Short.BYTES, length)), database);
                 at += Short.BYTES + length;
             }
-        } else if (OperationType.isOfDatabase(type) && !isOfGroups(type)) {
+        } else if (OperationType.isOfDatabase(type) && !keepsValue(type)) {
             Bytes name =
                     Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
             if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
@@ -129,9 +129,11 @@ public final class KeyChangeNotifier {
         }
     }
 
-    /** As in Redis, the groups of a room are no part of its value. */
-    private static boolean isOfGroups(byte type) {
-        return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
+    /** As in Redis, the groups of a room are no part of its value. Neither is where its events are stored. */
+    private static boolean keepsValue(byte type) {
+        return (type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST)
+                || type == OperationType.ROOM_SEAL
+                || type == OperationType.ROOM_RESEAL;
     }
 
     private void notifyCaches(int shard, Bytes name, int database) {

@@ -490,6 +490,10 @@ public final class ShardAccessor {
         return node.groups();
     }
 
+    public NodeHistory history() {
+        return node.history();
+    }
+
     /** Clients that wait for a queue or a room. */
     public BlockedClientRegistry waiters() {
         return node.waiters();

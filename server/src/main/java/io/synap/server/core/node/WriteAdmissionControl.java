@@ -13,8 +13,8 @@ import io.synap.server.core.limit.LimitHitCounter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks before an operation is appended whether memory and disk have space for it, and evicts keys if the policy
- * allows that. Confined to the thread of its accessor.
+ * Checks before an operation is appended whether memory and disk have space for it. To free memory it seals events,
+ * and then evicts keys if the policy allows that. Confined to the thread of its accessor.
  *
  * <p>The size of an operation is first estimated by its encoded form. If that does not fit, its shard calculates by how
  * much the state would grow: not at all if the operation would be refused, little if it replaces something.
@@ -128,6 +128,9 @@ final class WriteAdmissionControl {
             return;
         }
         boolean ofKeys = isOfKeys(operation);
+        if (!ofKeys) {
+            node.history().admit(operation, access);
+        }
         long overdraft = !ofKeys && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
                 ? budget.logs().admit(operation, node, eviction, access)
                 : 0;
@@ -155,6 +158,7 @@ final class WriteAdmissionControl {
         for (int i = 0; i < batch.count(); i++) {
             need += need(batch.operation(i));
             ofKeys &= isOfKeys(batch.operation(i));
+            node.history().admit(batch.operation(i), access);
         }
         if (need == 0) {
             admitRemoval();
@@ -203,15 +207,15 @@ final class WriteAdmissionControl {
     }
 
     /**
-     * Evicts keys for an operation. If the operation needs nothing, this may still bring memory back below its maximum.
+     * Seals events and evicts keys for an operation. If the operation needs nothing, this may still bring memory back below its maximum.
      *
      * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
      */
     private void freeMemory(
             long need, long overdraft, boolean ofKeys, long spared, int sparedLength, ShardAccessor access) {
-        refresh();
-        if (free == NOTHING) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        refreshUnlessDiskFull();
+        if (node.history().isUsed()) {
+            sealFor(need, overdraft, ofKeys, access);
         }
         if (access.isInTransaction() && overcommits(need, ofKeys, access.transaction)) {
             free = Math.max(free, need);
@@ -231,6 +235,23 @@ final class WriteAdmissionControl {
         free = Math.max(free, need);
     }
 
+    /** Other threads seal and write at the same time, so the free memory is read again after each attempt. */
+    private void sealFor(long need, long overdraft, boolean ofKeys, ShardAccessor access) {
+        boolean hasSealed = true;
+        while (hasSealed && !fits(need, ofKeys)) {
+            long missing = need - (ofKeys ? free : Math.min(free, familiesFree));
+            hasSealed = node.history().freeMemory(missing, need > 0 && missing > overdraft, access);
+            refreshUnlessDiskFull();
+        }
+    }
+
+    private void refreshUnlessDiskFull() {
+        refresh();
+        if (free == NOTHING) {
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        }
+    }
+
     /**
      * Whether a transaction may use memory that is not free. Nothing is evicted within a transaction, because its
      * commands rely on what they have read; {@link #evictOvercommitted} does that later. A transaction that has written continues,
@@ -241,7 +262,7 @@ final class WriteAdmissionControl {
             return false;
         }
         if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if (transaction.written == 0 || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
+            if ((transaction.written == 0 && !canSealFor(need)) || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
                 return false;
             }
             transaction.overcommit += need;
@@ -250,7 +271,12 @@ final class WriteAdmissionControl {
         return true;
     }
 
-    /** Evicts keys for what transactions have overcommitted. */
+    /** Whether sealing after the transaction frees the memory that it lacks. */
+    private boolean canSealFor(long need) {
+        return need - Math.min(free, familiesFree) <= OVERCOMMIT_BYTES_MAX && node.history().canFreeMemory();
+    }
+
+    /** Seals events and evicts keys for what transactions have overcommitted. */
     void evictOvercommitted(ShardAccessor access) {
         if (overcommittedBytes == 0 || access.isInTransaction()) {
             return;
@@ -259,6 +285,9 @@ final class WriteAdmissionControl {
         overcommittedBytes = 0;
         refresh();
         try {
+            if (free != NOTHING && node.history().freeMemory(-Math.min(free, familiesFree), false, access)) {
+                refresh();
+            }
             if (free < 0 && free != NOTHING) {
                 var _ = eviction.freeMemory(need, free + need, 0, 0, access);
             }
@@ -304,6 +333,8 @@ final class WriteAdmissionControl {
                     OperationType.ROOM_TRIM,
                     OperationType.ROOM_REMOVE,
                     OperationType.ROOM_SET_ID,
+                    OperationType.ROOM_SEAL,
+                    OperationType.ROOM_RESEAL,
                     // Pending events of groups have their own limit, and reading must always be possible: where groups
                     // protect events, nothing else frees memory.
                     OperationType.SHARED_DELETE,

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public record SharedTopic(Bytes name, State state, int partitions, long createdMillis, long id, Settings settings) {
     private static final Settings NO_SETTINGS = new Settings(null, null, null, null);
 
+    /** In place of the byte for compaction, which history excludes: {@code memory_bytes} follows. */
+    private static final byte HAS_HISTORY = 2;
+
     /** Every state but {@link #ACTIVE} is an unfinished change, which group 1 completes. */
     public enum State {
         /** Its partitions are being created. Clients do not find it. */
@@ -76,7 +79,13 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         out.writeLong(Objects.requireNonNullElse(settings.bytesMax(), -1L));
         out.writeLong(Objects.requireNonNullElse(settings.ageMillisMax(), -1L));
         Boolean compacted = settings.compacted();
-        out.writeByte(compacted == null ? -1 : Boolean.compare(compacted, false));
+        Long memoryBytes = settings.memoryBytes();
+        if (memoryBytes == null) {
+            out.writeByte(compacted == null ? -1 : Boolean.compare(compacted, false));
+        } else {
+            out.writeByte(HAS_HISTORY);
+            out.writeLong(memoryBytes);
+        }
     }
 
     public static SharedTopic read(DataInput in) throws IOException {
@@ -88,7 +97,17 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
                 in.readInt(),
                 in.readLong(),
                 in.readLong(),
-                new Settings(limit(in.readLong()), limit(in.readLong()), limit(in.readLong()), flag(in.readByte())));
+                readSettings(in));
+    }
+
+    private static Settings readSettings(DataInput in) throws IOException {
+        Long eventsMax = limit(in.readLong());
+        Long bytesMax = limit(in.readLong());
+        Long ageMillisMax = limit(in.readLong());
+        byte kind = in.readByte();
+        return kind == HAS_HISTORY
+                ? new Settings(eventsMax, bytesMax, ageMillisMax, null, in.readLong())
+                : new Settings(eventsMax, bytesMax, ageMillisMax, flag(kind));
     }
 
     private static @Nullable Long limit(long stored) {

@@ -74,6 +74,14 @@ public final class StreamDescriptors {
             .orNull();
     public static final Field AGE_MS =
             integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
+    public static final Field MEMORY_BYTES = integer(
+                    "memory_bytes",
+                    "The size of the newest events, which stay in memory; older ones are sealed to disk. With null or 0,"
+                            + " none are sealed.")
+            .orNull();
+    public static final FieldSchema HISTORY_SIZES = optional(
+            integer("memory_bytes", "With history: the size of the events in memory."),
+            integer("sealed_bytes", "With history: the size of the events on disk, before compression."));
     public static final Field COMPACTION = string(
                     "compaction", "With key, an event replaces the previous event with its key.")
             .oneOf("none", "key");
@@ -117,7 +125,7 @@ public final class StreamDescriptors {
             EVENT_METADATA,
             optional(FIELDS));
     public static final Field EVENTS = array("events", NEW_EVENT, "Several events, instead of the other fields.");
-    private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS));
+    private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS, MEMORY_BYTES));
     public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
     public static final FieldSchema NEW_TOPIC_EVENT =
             type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));
@@ -173,6 +181,7 @@ public final class StreamDescriptors {
             NEXT_OFFSET,
             LAST_STREAM_ID,
             integer("bytes", "The size of the events."),
+            HISTORY_SIZES,
             integer("entries_added", "The number of events that were ever appended."),
             CommonCommandFields.CREATED_AT,
             integer("oldest_event_at", "The time of the oldest event.")
@@ -290,7 +299,7 @@ public final class StreamDescriptors {
                     "stream.get_or_create", "Creates a room, or changes its settings.")
             .variantOf(CREATE_COMMAND)
             .retried(RetrySafety.FREELY)
-            .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
+            .redis("SGETORCREATE", -2, KeySpec.ONE, DENYOOM)
             .at(CONFIGURE_ROUTE)
             .at(CommandRoute.put("/stream/{room}").compatible());
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")

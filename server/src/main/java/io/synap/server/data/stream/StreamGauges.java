@@ -42,12 +42,13 @@ public final class StreamGauges implements MetricSource {
     private final int namesMax;
 
     /** The values of one room, or of several: then offset and age are the greatest. */
-    private record RoomStats(long length, long lastOffset, long oldestAgeMillis) {
+    private record RoomStats(long length, long lastOffset, long oldestAgeMillis, long memoryBytes, long sealedBytes) {
         RoomStats with(RoomStats more) {
             return new RoomStats(
                     length + more.length,
                     Math.max(lastOffset, more.lastOffset),
-                    Math.max(oldestAgeMillis, more.oldestAgeMillis));
+                    Math.max(oldestAgeMillis, more.oldestAgeMillis),
+ memoryBytes + more.memoryBytes, sealedBytes + more.sealedBytes);
         }
     }
 
@@ -93,6 +94,10 @@ public final class StreamGauges implements MetricSource {
                 "stream_oldest_event_age_seconds",
                 "How long ago a room's oldest event was appended.",
                 figures -> figures.oldestAgeMillis() / 1000.0);
+        Map<String, RoomStats> withHistory = new TreeMap<>(rooms);
+        withHistory.values().removeIf(room -> room.sealedBytes() == 0);
+        room(families, withHistory, "stream_memory_bytes", "Events in memory, of a room with sealed events.", RoomStats::memoryBytes);
+        room(families, withHistory, "stream_sealed_bytes", "Sealed events of a room, before compression.", RoomStats::sealedBytes);
         families.gauge(GROUP_LAG, GROUP_LAG_HELP, points -> {
             for (GroupStats each : groups) {
                 addLag(points, each.lag(), "shared", each.group(), each.room());
@@ -139,7 +144,7 @@ public final class StreamGauges implements MetricSource {
     private RoomStats of(StreamRoom room) {
         long first = room.firstEvent();
         long age = first == 0 ? 0 : Math.max(0, time.now() - StoredStreamEvent.time(first));
-        return new RoomStats(room.length(), room.nextOffset() - 1, age);
+        return new RoomStats(room.length(), room.nextOffset() - 1, age, room.unsealedBytes(), room.sealedBytes());
     }
 
     /** The last entry holds the groups that are not shown by name. */

@@ -80,14 +80,18 @@ public final class StreamService {
      * ROOM_EXISTS or ROOM_NOT_FOUND according to the mode. A room that is created gets the defaults of its namespace for the
      * settings that are not given.
      */
-    public OperationOutcome configure(NativeRange room, Mode mode, Settings settings) {
+    public OperationOutcome configure(NativeRange room, Mode mode, Settings wanted) {
         ensureWritable(room);
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }
-        StreamLimits.checkNotNegative("the maximum of events", settings.eventsMax());
-        StreamLimits.checkNotNegative("the maximum of bytes", settings.bytesMax());
-        StreamLimits.checkNotNegative("the maximum age", settings.ageMillisMax());
+        StreamLimits.checkNotNegative("the maximum of events", wanted.eventsMax());
+        StreamLimits.checkNotNegative("the maximum of bytes", wanted.bytesMax());
+        StreamLimits.checkNotNegative("the maximum age", wanted.ageMillisMax());
+        StreamLimits.checkNotNegative("memory_bytes", wanted.memoryBytes());
+        Settings settings = wanted.memoryBytes() == null && wanted.compacted() == null
+                ? wanted
+                : access.history().checked(wanted, configOf(room, mode));
         Bytes name = Bytes.of(room);
         Settings defaults = mode == Mode.UPDATE ? null : access.defaultsOf(room);
         if (defaults == null) {
@@ -97,7 +101,8 @@ public final class StreamService {
                 either(settings.eventsMax(), defaults.eventsMax()),
                 either(settings.bytesMax(), defaults.bytesMax()),
                 either(settings.ageMillisMax(), defaults.ageMillisMax()),
-                settings.compacted());
+                settings.compacted(),
+ settings.memoryBytes());
         // No other client creates or deletes the room between the two operations.
         access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
         try {
@@ -107,6 +112,16 @@ public final class StreamService {
                     : created;
         } finally {
             access.commit();
+        }
+    }
+
+    /** The settings that a request changes. */
+    private StreamRoom.Config configOf(NativeRange room, Mode mode) {
+        try {
+            StreamRoom present = open(room);
+            return present == null || mode == Mode.CREATE ? StreamRoom.Config.UNBOUNDED : present.config();
+        } finally {
+            close();
         }
     }
 

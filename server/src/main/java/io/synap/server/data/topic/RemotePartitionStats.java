@@ -1,5 +1,6 @@
 package io.synap.server.data.topic;
 
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
@@ -37,10 +38,11 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     static CompletableFuture<RemotePartitionStats> request(ShardGroupTopology groups, List<Bytes> rooms) {
         Map<Integer, List<Bytes>> byGroup =
                 rooms.stream().collect(Collectors.groupingBy(room -> groups.owner(HashSlots.shardOf(room.toArray()))));
+        boolean withHistory = groups.othersAllow(FeatureLevel.HISTORY);
         CompletableFuture<RemotePartitionStats> all = CompletableFuture.completedFuture(NONE);
         for (Map.Entry<Integer, List<Bytes>> each : byGroup.entrySet()) {
             all = all.thenCombine(
-                    groups.scatterGather().start(each.getKey(), shards -> ask(shards, each.getValue())),
+                    groups.scatterGather().start(each.getKey(), shards -> ask(shards, each.getValue(), withHistory)),
                     RemotePartitionStats::with);
         }
         return all;
@@ -62,17 +64,23 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         return byRoom.getOrDefault(room, Optional.empty()).orElse(null);
     }
 
-    private static RemotePartitionStats ask(ScatterGather.Shards groups, List<Bytes> rooms)
+    /** @param withHistory whether all groups know the sizes of history; a further byte of the request asks for them */
+    private static RemotePartitionStats ask(ScatterGather.Shards groups, List<Bytes> rooms, boolean withHistory)
             throws IOException, InterruptedException {
         long shards = 0;
         for (Bytes room : rooms) {
             shards |= 1L << HashSlots.shardOf(room.toArray());
         }
-        byte[] request = ShardGroupRpcCodec.bytes(out -> ShardGroupRpcCodec.writeNames(out, rooms));
+        byte[] request = ShardGroupRpcCodec.bytes(out -> {
+            ShardGroupRpcCodec.writeNames(out, rooms);
+            if (withHistory) {
+                out.writeBoolean(true);
+            }
+        });
         Map<Bytes, Optional<PartitionStats>> byRoom = new HashMap<>();
         for (DataInputStream in : groups.ask(READ, shards, request)) {
             while (in.available() > 0) {
-                byRoom.put(rooms.get(in.readInt()), in.readBoolean() ? Optional.of(read(in)) : Optional.empty());
+                byRoom.put(rooms.get(in.readInt()), in.readBoolean() ? Optional.of(read(in, withHistory)) : Optional.empty());
             }
         }
         return new RemotePartitionStats(byRoom);
@@ -82,19 +90,20 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
             throws IOException {
         TopicShardLookup lookup = new TopicShardLookup(access);
         List<Bytes> rooms = ShardGroupRpcCodec.names(in);
+        boolean withHistory = in.read() == 1;
         for (int index = 0; index < rooms.size(); index++) {
             if ((shards & lookup.shardOf(rooms.get(index))) != 0) {
                 PartitionStats stats = lookup.room(rooms.get(index));
                 out.writeInt(index);
                 out.writeBoolean(stats != null);
                 if (stats != null) {
-                    write(out, stats);
+                    write(out, stats, withHistory);
                 }
             }
         }
     }
 
-    private static void write(DataOutputStream out, PartitionStats stats) throws IOException {
+    private static void write(DataOutputStream out, PartitionStats stats, boolean withHistory) throws IOException {
         out.writeLong(stats.epoch());
         out.writeLong(stats.firstOffset());
         out.writeLong(stats.nextOffset());
@@ -104,15 +113,20 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         out.writeLong(stats.config().bytesMax());
         out.writeLong(stats.config().ageMillisMax());
         out.writeBoolean(stats.config().compacted());
+        if (withHistory) {
+            out.writeLong(stats.config().memoryBytes());
+            out.writeLong(stats.sealedBytes());
+        }
     }
 
-    private static PartitionStats read(DataInputStream in) throws IOException {
+    private static PartitionStats read(DataInputStream in, boolean withHistory) throws IOException {
         return new PartitionStats(
                 in.readLong(),
                 in.readLong(),
                 in.readLong(),
                 in.readLong(),
                 in.readLong(),
-                new StreamRoom.Config(in.readLong(), in.readLong(), in.readLong(), in.readBoolean()));
+                new StreamRoom.Config(in.readLong(), in.readLong(), in.readLong(), in.readBoolean(), withHistory ? in.readLong() : 0),
+ withHistory ? in.readLong() : 0);
     }
 }

@@ -60,6 +60,11 @@ public final class SharedTopicClient {
         if (!isShared(topic) && !needsAllGroups(SharedTopic.shards(topic, partitions))) {
             return false;
         }
+        if (settings.memoryBytes() != null && !groups.othersAllow(FeatureLevel.HISTORY)) {
+            throw new SynapException(
+                    ErrorCode.FEATURE_NOT_READY,
+                    "memory_bytes of a topic needs feature level " + FeatureLevel.HISTORY + " in all shard groups");
+        }
         long id = random.nextLong();
         SharedTopic wanted = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
         throw suspend(SharedTopicCoordinator.CREATE, isRepeat -> ShardGroupRpcCodec.bytes(wanted::writeTo));

@@ -311,10 +311,13 @@ public final class SharedTopicCoordinator {
         if (groups.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
         }
-        if (!groups.allows(group, FeatureLevel.SHARED_TOPICS)) {
+        int level = table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
+                ? FeatureLevel.HISTORY
+                : FeatureLevel.SHARED_TOPICS;
+        if (!groups.allows(group, level)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
-                    "group " + group + " does not have feature level " + FeatureLevel.SHARED_TOPICS + "; upgrade it");
+                    "group " + group + " does not have feature level " + level + "; upgrade it");
         }
         Copies known = confirmed.get(group);
         if (known != null && known.topics().equals(table.all())) {

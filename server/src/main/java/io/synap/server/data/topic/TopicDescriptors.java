@@ -84,6 +84,7 @@ public final class TopicDescriptors {
             ROOM,
             StreamDescriptors.MESSAGE_COUNT,
             integer("total_bytes", "The size of the events."),
+            StreamDescriptors.HISTORY_SIZES,
             StreamDescriptors.MIN_OFFSET,
             StreamDescriptors.MAX_OFFSET,
             NEXT_OFFSET);

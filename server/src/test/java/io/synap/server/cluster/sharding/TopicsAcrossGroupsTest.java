@@ -104,6 +104,20 @@ class TopicsAcrossGroupsTest {
     }
 
     @Test
+    void partitionsInAllGroupsGetTheSettingOfHistoryAndShowTheirSealedBytes() {
+        cluster.spread("long");
+        cluster.ok(2, "POST", "/topics/long", "{'num_partitions':4,'retention':{'memory_bytes':1000}}");
+        for (int i = 0; i < 4; i++) {
+            cluster.publish(2, "long", 3, "x".repeat(200_000));
+        }
+
+        Eventually.until(() -> cluster.get(1, "/topics/long").at("/partitions/3/sealed_bytes").asLong() > 0);
+        assertThat(cluster.get(2, "/topics/long").at("/retention/memory_bytes").asLong()).isEqualTo(1000);
+        assertThat(cluster.get(2, "/topics/long").findValues("sealed_bytes")).hasSize(4);
+        cluster.ok(2, "DELETE", "/topics/long", "");
+    }
+
+    @Test
     void creationIsRefusedIfARoomOfAnotherGroupHasAPartitionsName() {
         cluster.spread("taken");
         groups.call(2, "XADD", "taken/3", "*", "n", "1");

@@ -10,12 +10,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A room's settings as JSON: {@code {retention: {count, bytes, age_ms}, compaction: "none" | "key"}}. Missing settings do not
+ * A room's settings as JSON: {@code {retention: {count, bytes, age_ms, memory_bytes}, compaction: "none" | "key"}}. Missing settings do not
  * change; null and 0 mean no limit. Stateless.
  */
 public final class RoomSettingsJson {
 
-    private static final Set<String> RETENTION = Set.of("count", "bytes", "age_ms");
+    private static final Set<String> RETENTION = Set.of("count", "bytes", "age_ms", "memory_bytes");
 
     private RoomSettingsJson() {}
 
@@ -26,7 +26,8 @@ public final class RoomSettingsJson {
                 bound(retention, StreamDescriptors.RETENTION_COUNT.name()),
                 bound(retention, StreamDescriptors.BYTES.name()),
                 bound(retention, StreamDescriptors.AGE_MS.name()),
-                compacted(fields));
+                compacted(fields),
+ bound(retention, StreamDescriptors.MEMORY_BYTES.name()));
     }
 
     private static @Nullable Long bound(JsonObjectReader retention, String name) {
@@ -56,8 +57,19 @@ public final class RoomSettingsJson {
         bound(out, "count", config.eventsMax());
         bound(out, "bytes", config.bytesMax());
         bound(out, "age_ms", config.ageMillisMax());
+        if (config.memoryBytes() != 0) {
+            out.name("memory_bytes").number(config.memoryBytes());
+        }
         out.endObject();
         out.name("compaction").text(config.compacted() ? "key" : "none");
+    }
+
+    /** Writes how a room's size is divided between memory and disk, if it has history. */
+    public static void writeHistory(ResultEncoder out, StreamRoom.Config config, long bytes, long sealedBytes) {
+        if (config.memoryBytes() != 0 || sealedBytes != 0) {
+            out.name("memory_bytes").number(bytes - sealedBytes);
+            out.name("sealed_bytes").number(sealedBytes);
+        }
     }
 
     private static void bound(ResultEncoder out, String name, long bound) {

@@ -24,6 +24,7 @@ public record RoomStatsSnapshot(
         long nextOffset,
         String lastId,
         long bytes,
+        long sealedBytes,
         long entriesAdded,
         long consumed,
         long created,
@@ -41,6 +42,7 @@ public record RoomStatsSnapshot(
                 room.nextOffset(),
                 StreamIdCodec.text(room.lastIdMillis(), room.lastIdNumber()),
                 room.bytes(),
+ room.sealedBytes(),
                 room.entriesAdded(),
                 consumed(room.groups()),
                 access.toWall(room.created()),
@@ -75,8 +77,9 @@ public record RoomStatsSnapshot(
                 .name("last_stream_id")
                 .text(lastId)
                 .name("bytes")
-                .number(bytes)
-                .name("entries_added")
+                .number(bytes);
+        RoomSettingsJson.writeHistory(out, config, bytes, sealedBytes);
+        out.name("entries_added")
                 .number(entriesAdded)
                 .name("created_at")
                 .number(created)

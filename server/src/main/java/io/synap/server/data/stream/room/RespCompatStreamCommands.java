@@ -1,5 +1,8 @@
 package io.synap.server.data.stream.room;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.List;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamEventFieldCursor;
@@ -32,7 +35,7 @@ final class RespCompatStreamCommands {
     private static final int READ_EVENTS_DEFAULT = 100;
     private static final int READ_EVENTS_MAX = 1000;
     private static final int READ_BYTES_MAX = 1024 * 1024;
-    private static final Settings UNCHANGED = new Settings(null, null, null, null);
+    private static final List<String> OPTIONS = List.of("MAXLEN", "MAXBYTES", "MAXAGE", "MEMORYBYTES");
 
     private final StreamService rooms;
     private final RespStreamReader reader;
@@ -63,6 +66,7 @@ final class RespCompatStreamCommands {
     }
 
     private OperationOutcome create(RespCommandContext call, Mode mode) {
+        Settings settings = settings(call, mode);
         NativeRange room = call.nameAt(1);
         // As over HTTP, a key with the name is not in the way.
         boolean isMissing = reader.open(room.toArray()) == null;
@@ -70,7 +74,26 @@ final class RespCompatStreamCommands {
         if (isMissing) {
             limits.ensureRoom(call.loop().node().engine());
         }
-        return rooms.configure(room, mode, UNCHANGED);
+        return rooms.configure(room, mode, settings);
+    }
+
+    /** [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [MEMORYBYTES bytes] */
+    private static Settings settings(RespCommandContext call, Mode mode) {
+        Map<String, Long> given = new HashMap<>();
+        for (int at = 2; at < call.count(); at += 2) {
+            int index = at;
+            String option = OPTIONS.stream().filter(name -> call.is(index, name)).findFirst().orElse(null);
+            if (option == null && at == 2 && mode == Mode.CREATE) {
+                // The hivellm/synap-compatible API has further arguments, which have no effect.
+                break;
+            }
+            if (option == null || at + 1 == call.count()) {
+                throw RespCommandContext.syntax();
+            }
+            given.put(option, call.integer(at + 1));
+        }
+        return new Settings(
+                given.get("MAXLEN"), given.get("MAXBYTES"), given.get("MAXAGE"), null, given.get("MEMORYBYTES"));
     }
 
     /** SPUBLISH room event data: replies with the event's offset. */

@@ -1,5 +1,6 @@
 package io.synap.server.data.topic.json;
 
+import io.synap.engine.stream.StreamRoom;
 import io.synap.engine.topic.TopicState;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.StreamOperation.Settings;
@@ -60,8 +61,9 @@ final class TopicAdminHandlers {
         Bytes topic = store.topic(call);
         JsonObjectReader fields = call.payload();
         int partitions = TopicArgumentReader.count(fields, TopicDescriptors.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
-        Settings settings = TopicSettingsParser.read(fields);
+        Settings wanted = TopicSettingsParser.read(fields);
         commands.checkTopic(topic, partitions);
+        Settings settings = commands.access().history().checked(wanted, StreamRoom.Config.UNBOUNDED);
         if (!shared.create(topic, partitions, settings)) {
             store.ensureLogCapacity(partitions);
             commands.createTopic(topic, partitions, settings);
@@ -142,6 +144,9 @@ final class TopicAdminHandlers {
     private static void writeMetrics(ResultEncoder out, @Nullable PartitionStats state) {
         out.name("message_count").any(state == null ? null : state.events());
         out.name("total_bytes").any(state == null ? null : state.bytes());
+        if (state != null) {
+            RoomSettingsJson.writeHistory(out, state.config(), state.bytes(), state.sealedBytes());
+        }
         out.name("min_offset").any(state == null ? null : state.firstOffset());
         out.name("max_offset").any(state == null ? null : Math.max(0, state.nextOffset() - 1));
         out.name("next_offset").any(state == null ? null : state.nextOffset());

@@ -1,0 +1,145 @@
+package io.synap.server.core.node;
+
+import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
+import io.synap.engine.stream.ShardHistory;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationWriter;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperationCodec;
+import io.synap.protocol.tiering.RunId;
+import java.lang.ref.Reference;
+import java.security.SecureRandom;
+import java.util.Comparator;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the operations that seal and reseal events, one run in each call. Thread-safe; not for use in a transaction. The caller
+ * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
+ */
+public final class RoomSealer {
+    private final DataNode node;
+    private final NodeHistory history;
+
+    /** Not the node's generator: its seed can repeat, and the name of a run must not. */
+    private final RandomGenerator names = new SecureRandom();
+
+    private final AtomicInteger nextShard = new AtomicInteger();
+    private final LongAdder seals = new LongAdder();
+    private final LongAdder reseals = new LongAdder();
+
+    RoomSealer(DataNode node, NodeHistory history) {
+        this.node = node;
+        this.history = history;
+    }
+
+    public long seals() {
+        return seals.sum();
+    }
+
+    public long reseals() {
+        return reseals.sum();
+    }
+
+    /** Seals a run of the room that is furthest above its {@code memory_bytes}; returns whether there was one. */
+    public boolean sealDue(int index, ShardAccessor access) {
+        return sealLargest(index, room -> room.config().memoryBytes(), access) > 0;
+    }
+
+    /** Seals a run of any room, whatever its {@code memory_bytes}. Returns its size; 0 if there is none. */
+    long sealAny(ShardAccessor access) {
+        for (int tried = 0; tried < HashSlots.SHARDS; tried++) {
+            int index = nextShard.getAndIncrement() & HashSlots.SHARDS - 1;
+            long sealed = node.shard(index).streams().history().hasSealable() ? sealLargest(index, _ -> 0, access) : 0;
+            if (sealed > 0) {
+                return sealed;
+            }
+        }
+        return 0;
+    }
+
+    /** As {@link #sealAny}, for one room of database 0. */
+    long seal(int index, Bytes name, ShardAccessor access) {
+        return inShard(index, access, shard -> {
+            StreamRoom room = shard.streams().tables().of(0).find(name);
+            return room == null ? 0 : seal(shard, room, 0, access);
+        });
+    }
+
+    private long sealLargest(int index, ToLongFunction<StreamRoom> keepBytes, ShardAccessor access) {
+        Comparator<StreamRoom> byExcess =
+                Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
+        return inShard(index, access, shard -> {
+            for (StreamRoom room : shard.streams().history().sealable().stream().sorted(byExcess).toList()) {
+                long sealed = seal(shard, room, keepBytes.applyAsLong(room), access);
+                if (sealed > 0) {
+                    return sealed;
+                }
+            }
+            return 0;
+        });
+    }
+
+    private long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
+        long before = room.sealedBytes();
+        if (!execute(shard, room, shard.streams().history().nextSeal(room, keepBytes, RunId.random(names)), access)) {
+            return 0;
+        }
+        long sealed = room.sealedBytes() - before;
+        seals.increment();
+        history.sealed(sealed);
+        return sealed;
+    }
+
+    /** Erases from one run the events that were removed before a time of the state; returns whether there was such a run. */
+    public boolean reseal(int index, long removedBefore, ShardAccessor access) {
+        ToLongFunction<Shard> first = shard -> {
+            ShardHistory rooms = shard.streams().history();
+            for (StreamRoom room : rooms.resealable()) {
+                if (execute(shard, room, rooms.nextReseal(room, removedBefore, RunId.random(names)), access)) {
+                    reseals.increment();
+                    return 1;
+                }
+            }
+            return 0;
+        };
+        return inShard(index, access, first) > 0;
+    }
+
+    private long inShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
+        Shard shard = node.shard(index);
+        access.ensureLogSpace();
+        if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {
+            return 0;
+        }
+        try {
+            return shard.isServed() ? action.applyAsLong(shard) : 0;
+        } finally {
+            shard.unlock();
+        }
+    }
+
+    private static boolean execute(
+            Shard shard, StreamRoom room, @Nullable StreamOperation operation, ShardAccessor access) {
+        if (operation == null) {
+            return false;
+        }
+        OperationWriter writer = new OperationWriter();
+        try {
+            long encoded = StreamOperationCodec.write(operation, writer);
+            EncodedOperation.setDatabase(encoded, room.database());
+            access.ensureLevel(encoded);
+            return access.writeTo(shard.index(), encoded, ShardAccessor.noSink()).applied();
+        } finally {
+            // The operation is in the writer's memory, which is released when the writer is unreachable.
+            Reference.reachabilityFence(writer);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package io.synap.server.core.tiering;
+
+import io.synap.protocol.HashSlots;
+import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.RunStoreStats;
+import io.synap.server.core.metrics.MetricFamilies;
+import io.synap.server.core.metrics.MetricSource;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.NodeHistory;
+import java.util.Map;
+
+/** The metrics of history on disk; none without persistence. Thread-safe. */
+public record HistoryMetrics(DataNode node) implements MetricSource {
+    @Override
+    public void collect(MetricFamilies families) {
+        NodeHistory history = node.history();
+        FileRunStore store = history.store();
+        if (store == null) {
+            return;
+        }
+        RunStoreStats stats = store.stats();
+        gauge(families, "history_files", "Files with sealed events.", stats.files());
+        gauge(families, "history_disk_bytes", "Size of the files with sealed events.", stats.diskBytes());
+        gauge(families, "history_outline_bytes", "Memory of the index of sealed events.", outlineBytes());
+        gauge(families, "history_unwritten_bytes", "Sealed events that wait for the disk.", stats.unwrittenBytes());
+        gauge(families, "history_cache_bytes", "Memory of the cache of sealed events.", stats.cacheBytes());
+        gauge(families, "history_unavailable_files", "Files that are damaged or missing.", stats.unavailableFiles());
+        gauge(
+                families,
+                "history_disk_full",
+                "1 while appends to rooms with history are refused because of the disk reserve, otherwise 0.",
+                isDiskFull(store) ? 1 : 0);
+        families.counter("history_seals_total", "Runs that this server has sealed or resealed.", points -> {
+            points.add(history.sealer().seals(), "operation", "seal");
+            points.add(history.sealer().reseals(), "operation", "reseal");
+        });
+        families.counter(
+                "history_append_waits_total",
+                "Times that a write has waited for sealing.",
+                points -> points.add(history.waits()));
+        families.counter("history_cache_reads_total", "Reads of the cache of sealed events.", points -> {
+            points.add(stats.cacheHits(), "result", "hit");
+            points.add(stats.cacheMisses(), "result", "miss");
+        });
+        families.counter("history_errors_total", "Failed reads and writes of files with sealed events.", points -> {
+            points.add(stats.readErrors(), "operation", "read");
+            points.add(stats.writeErrors(), "operation", "write");
+        });
+    }
+
+    /** Adds the lines of INFO. */
+    public void addInfo(Map<String, Object> lines) {
+        FileRunStore store = node.history().store();
+        if (store != null) {
+            RunStoreStats stats = store.stats();
+            lines.put("sealed_files", stats.files());
+            lines.put("sealed_disk_bytes", stats.diskBytes());
+            lines.put("sealed_unwritten_bytes", stats.unwrittenBytes());
+            lines.put("sealed_cache_bytes", stats.cacheBytes());
+            lines.put("sealed_unavailable_files", stats.unavailableFiles());
+            lines.put("sealed_disk_full", isDiskFull(store) ? 1 : 0);
+        }
+    }
+
+    private boolean isDiskFull(FileRunStore store) {
+        return !store.hasDiskSpace() && node.history().isUsed();
+    }
+
+    private long outlineBytes() {
+        long bytes = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            bytes += node.engine().shard(index).streams().history().outlineBytes();
+        }
+        return bytes;
+    }
+
+    private static void gauge(MetricFamilies families, String name, String help, long value) {
+        families.gauge(name, help, points -> points.add(value));
+    }
+}

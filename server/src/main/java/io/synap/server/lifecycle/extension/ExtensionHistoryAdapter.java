@@ -1,0 +1,19 @@
+package io.synap.server.lifecycle.extension;
+
+import io.synap.extension.storage.ExtensionHistory;
+import io.synap.server.core.node.NodeHistory;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Tells extensions about the history of this node. Thread-safe. */
+public record ExtensionHistoryAdapter(NodeHistory history, long diskBytes) implements ExtensionHistory {
+    /** @param data the data directory; empty without persistence */
+    public static ExtensionHistory of(NodeHistory history, Optional<Path> data) {
+        return new ExtensionHistoryAdapter(history, data.map(folder -> folder.toFile().getTotalSpace()).orElse(0L));
+    }
+
+    @Override
+    public boolean isAvailable() {
+        return history.isAvailable();
+    }
+}

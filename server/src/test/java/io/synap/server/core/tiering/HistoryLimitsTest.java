@@ -1,0 +1,139 @@
+package io.synap.server.core.tiering;
+
+import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
+import static io.synap.server.core.tiering.HistoryServer.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.client.room.NewEvent;
+import io.synap.client.room.RoomSettings;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Rooms with history at the limits of memory and disk. */
+@Timeout(120)
+class HistoryLimitsTest {
+    private static final long MB = 1 << 20;
+    private static final String SCRIPT = "return redis.call('XADD', KEYS[1], ARGV[1], 'v', ARGV[2])";
+
+    @TempDir
+    Path data;
+
+    @Test
+    void fullMemorySealsBeforeItEvictsKeysOrRefusesWrites() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.policy=allkeys-lru")) {
+            var _ = server.redis.call("SET", "key", "kept");
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            server.append("r", 0, 20 * EVENTS_PER_MB);
+            for (int i = 0; i < 12 * EVENTS_PER_MB; i++) {
+                assertThat(server.redis.call("SET", "key" + i, value(i))).isEqualTo("OK");
+            }
+
+            assertThat(server.node().evictedKeys()).isZero();
+            assertThat(server.node().engine().usedBytes()).isLessThan(17 * MB);
+            server.assertHas("r", 0, 20 * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    void scriptsTransactionsAndTopicsAppendBeyondTheShareOfMessages() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            var topics = server.http.client().topics().blocking();
+            topics.create("t", 2, RoomSettings.unchanged(), 1L << 30);
+            int each = 3 * EVENTS_PER_MB;
+
+            for (int i = 0; i < each; i++) {
+                assertThat(server.redis.call("EVAL", SCRIPT, "1", "r", i + "-1", value(i))).isEqualTo(i + "-1");
+            }
+            for (int i = each; i < 2 * each; i++) {
+                var _ = server.redis.call("MULTI");
+                var _ = server.append("r", i);
+                assertThat(server.redis.call("EXEC")).isEqualTo(List.of(i + "-1"));
+            }
+            for (int i = 0; i < each; i++) {
+                var _ = topics.publish("t", NewEvent.of(value(i)));
+            }
+
+            assertThat(server.node().engine().familyBytes()).isLessThan(2 * MB);
+            assertThat(server.http.get("/api/v1/topics/t").ok().findValues("sealed_bytes"))
+                    .hasSize(2)
+                    .anyMatch(sealed -> sealed.asLong() > 0);
+            server.assertHas("r", 0, 2 * each);
+        }
+    }
+
+    /** The first case meets the limit of its lag, the second one that of the memory. */
+    @ParameterizedTest
+    @CsvSource({"1, 64mb", "1000000000, 16mb"})
+    void appendsWaitWhileNoFileCanBeWritten(long memoryBytes, String memoryMax) throws Exception {
+        try (HistoryServer server = new HistoryServer(data, "memory.max=" + memoryMax)) {
+            server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
+            Path folder = data.resolve("history");
+            Files.deleteIfExists(folder);
+            Files.createFile(folder);
+            FutureTask<Boolean> appends = new FutureTask<>(() -> {
+                server.append("r", 0, 32 * EVENTS_PER_MB);
+                return true;
+            });
+            Thread.ofPlatform().start(appends);
+
+            Eventually.until(() -> appends.isDone() || server.node().history().waits() > 0);
+            assertThat(appends).isNotDone();
+            assertThat(server.store().unwrittenBytes()).isLessThan(13 * MB);
+
+            Files.delete(folder);
+            Files.createDirectories(folder);
+            assertThat(appends.get()).isTrue();
+            server.assertHas("r", 0, 32 * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    void diskBelowTheReserveRefusesOnlyAppendsToRoomsWithHistory() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1);
+            server.http.client().topics().blocking().create("t", 1, RoomSettings.unchanged(), 1);
+            server.append("r", 0, EVENTS_PER_MB);
+            server.awaitMemory("r", MB / 2);
+        }
+        try (HistoryServer server = new HistoryServer(data, "persistence.history.disk_reserve_bytes=64tb")) {
+            Eventually.until(() -> !server.store().hasDiskSpace());
+
+            assertThat(server.append("r", EVENTS_PER_MB)).asString().contains("MISCONF", "disk_reserve_bytes");
+            assertThat(server.http.post("/api/v1/topics/t/events", "{\"event\":\"e\",\"data\":1}").code()).isEqualTo("DISK_FULL");
+            assertThat(server.http.get("/metrics").text()).contains("synap_history_disk_full 1");
+            server.append("plain", 0, 2);
+            assertThat(server.redis.call("SET", "key", "value")).isEqualTo("OK");
+            assertThat(server.redis.call("XTRIM", "r", "MINID", "10-1")).isEqualTo(10L);
+
+            server.store().change(RunStoreOptions.defaults());
+            Eventually.until(() -> server.store().hasDiskSpace());
+            server.append("r", EVENTS_PER_MB, 2 * EVENTS_PER_MB);
+            server.assertHas("r", 10, 2 * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    void budgetOfLogsSealsARoomWithHistoryInsteadOfTrimmingIt() throws IOException {
+        try (HistoryServer server = new HistoryServer(data, "logs.stored_bytes_max=4mb")) {
+            String room = "{logs}:records:shop";
+            server.rooms().create(room, RoomSettings.unchanged().keepBytes(1L << 30), 1L << 30);
+
+            server.append(room, 0, 8 * EVENTS_PER_MB);
+
+            assertThat(server.node().budget().logs().evictions()).isZero();
+            assertThat(server.node().budget().logs().usedBytes(server.node())).isLessThan(4 * MB);
+            server.assertHas(room, 0, 8 * EVENTS_PER_MB);
+        }
+    }
+}

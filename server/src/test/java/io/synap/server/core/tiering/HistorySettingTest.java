@@ -1,0 +1,150 @@
+package io.synap.server.core.tiering;
+
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.protocol.HashSlots;
+import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.RoomHistory;
+import io.synap.client.room.RoomSettings;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.server.DelayedQuorum;
+import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
+import io.synap.server.extension.LogServerFixture;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The setting {@code memory_bytes} on a whole server. */
+@Timeout(120)
+class HistorySettingTest {
+    private static final long MB = 1 << 20;
+    private static final String ROOM = "/api/v1/streams/r";
+
+    @TempDir
+    Path data;
+
+    @Test
+    void roomSealsAboveItsSettingWhichCanBeLoweredAndRemoved() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            server.rooms().create("r", RoomSettings.unchanged(), 4 * MB);
+            server.append("r", 0, 12 * EVENTS_PER_MB);
+            server.awaitMemory("r", 9 * MB);
+            assertThat(server.rooms().history("r").memoryBytes()).isGreaterThanOrEqualTo(4 * MB);
+        }
+        try (HistoryServer server = new HistoryServer(data)) {
+            assertThat(server.rooms().history("r").memoryBytesMax()).isEqualTo(4 * MB);
+            assertThat(server.redis.call("SGETORCREATE", "r", "memorybytes", "1000")).isEqualTo("EXISTS");
+            server.awaitMemory("r", MB / 2);
+            assertThat(server.node().engine().usedBytes()).isLessThan(2 * MB);
+            assertThat((Long) server.redis.call("MEMORY", "USAGE", "r")).isLessThan(MB);
+            assertThat(server.http.get("/metrics").text())
+                    .containsPattern("synap_stream_sealed_bytes\\{room=\"[a-z]+\"} 1\\.2\\d*E7")
+                    .containsPattern("synap_history_files [1-9]")
+                    .contains("synap_history_disk_full 0");
+            assertThat(server.redis.call("INFO", "persistence")).asString().containsPattern("sealed_files:[1-9]");
+
+            JsonNode removed = server.http.send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":null}}").ok();
+            server.append("r", 12 * EVENTS_PER_MB, 14 * EVENTS_PER_MB);
+
+            RoomHistory history = server.rooms().history("r");
+            assertThat(history.memoryBytesMax()).isZero();
+            assertThat(history.sealedBytes()).isEqualTo(removed.get("sealed_bytes").asLong());
+            assertThat(server.node().engine().shard(HashSlots.shardOf(new byte[] {'r'})).streams().history().isSealDue()).isFalse();
+            server.assertHas("r", 0, 14 * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    void singleServerRaisesItsLevelWithTheFirstRoomThatHasHistory() throws IOException {
+        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster raises its level by itself");
+        try (HistoryServer server = new HistoryServer(data)) {
+            JsonNode plain = server.http.send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":0}}").ok();
+            assertThat(plain.toString()).doesNotContain("memory_bytes", "sealed_bytes");
+            server.append("r", 0, 2);
+        }
+        FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data);
+
+        try (HistoryServer server = new HistoryServer(data)) {
+            assertThat(server.rooms().getOrCreate("r", RoomSettings.unchanged(), MB)).isFalse();
+        }
+
+        assertThatThrownBy(() -> FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data))
+                .hasMessageContaining("feature level " + FeatureLevel.HISTORY);
+    }
+
+    @Test
+    void wrongSettingsAreRefusedAndChangeNothing() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            String both = "{\"retention\":{\"memory_bytes\":5},\"compaction\":\"key\"}";
+            assertThat(server.http.send("PUT", ROOM, both).text()).contains("exclude each other");
+            assertThat(server.http.post("/api/v1/topics/t", both).text()).contains("exclude each other");
+            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES", "-1")).asString().contains("at least 0");
+            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES")).asString().contains("syntax");
+            assertThat(server.redis.call("SGETORCREATE", "r", "MEMORY", "1")).asString().contains("syntax");
+            assertThat(server.redis.call("EXISTS", "r")).isEqualTo(0L);
+
+            server.rooms().create("compacted", RoomSettings.unchanged().compactByKey(true));
+            assertThat(server.redis.call("SGETORCREATE", "compacted", "MEMORYBYTES", "5")).asString().contains("exclude each other");
+            var _ = server.redis.call("SCREATE", "r", "MAXLEN", "1", "MAXBYTES", "2", "MAXAGE", "3", "MEMORYBYTES", "4");
+            assertThat(server.http.send("PUT", ROOM, "{\"compaction\":\"key\"}").text()).contains("exclude each other");
+            assertThat(server.http.get(ROOM).ok().get("retention"))
+                    .hasToString("{\"count\":1,\"bytes\":2,\"age_ms\":3,\"memory_bytes\":4}");
+        }
+    }
+
+    @Test
+    void settingNeedsPersistence() {
+        Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster has persistence");
+        for (String path : List.of("/stream/no-disk", "/api/v1/topics/no-disk")) {
+            assertThat(LogServerFixture.shared().post(path, "{\"retention\":{\"memory_bytes\":5}}").text())
+                    .contains("NOT_SUPPORTED", "persistence.enabled");
+        }
+    }
+
+    @Test
+    void sealInAnotherDatabaseBreaksNoWatch() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            var _ = server.redis.call("SELECT", "3");
+            server.append("r", 0, EVENTS_PER_MB);
+            server.store().change(new RunStoreOptions(MB, Long.MAX_VALUE / 2));
+            Eventually.until(() -> !server.store().hasDiskSpace());
+            var _ = server.redis.call("SGETORCREATE", "r", "MEMORYBYTES", "1");
+            var _ = server.redis.call("WATCH", "r");
+
+            server.store().change(RunStoreOptions.defaults());
+            Eventually.until(() -> server.node().history().sealer().seals() > 0);
+
+            var _ = server.redis.call("MULTI");
+            var _ = server.redis.call("XLEN", "r");
+            assertThat(server.redis.call("EXEC")).isEqualTo(List.of((long) EVENTS_PER_MB));
+            server.assertHas("r", 0, EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    void runWithARemovedEventIsResealed() throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1);
+            server.append("r", 0, EVENTS_PER_MB);
+            server.awaitMemory("r", MB / 2);
+            var before = server.node().engine().runs().keySet();
+            assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
+
+            try (var _ = new SealingThread(server.node(), server.store(), -1000)) {
+                Eventually.until(() -> server.node().history().sealer().reseals() == 1);
+            }
+
+            assertThat(server.node().engine().runs().keySet().containsAll(before)).isFalse();
+            server.assertHas("r", 1, EVENTS_PER_MB);
+        }
+    }
+}
