@@ -1,5 +1,6 @@
 package io.synap.server.core.node;
 
+import io.synap.protocol.tiering.RunId;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -121,6 +122,11 @@ public final class NodeHistory {
         return files != null && files.unwrittenBytes() < lagBytesMax() && files.hasDiskSpace();
     }
 
+    boolean isStored(RunId run) {
+        FileRunStore files = store;
+        return files != null && files.isStored(run);
+    }
+
     private long lagBytesMax() {
         long memory = node.budget().maxBytes();
         return memory == 0 ? LAG_BYTES_MAX : Math.clamp(memory / LAG_SHARE_OF_MEMORY, LAG_BYTES_MIN, LAG_BYTES_MAX);
@@ -171,7 +177,7 @@ public final class NodeHistory {
         if (isDiskFull) {
             throw LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,
-                    "the disk is below persistence.history.disk_reserve_bytes; trim rooms with history, or enlarge it"));
+                    "the disk is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms with history, or free space"));
         }
         // A script would wait with its shard locked, in which nothing is sealed.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {

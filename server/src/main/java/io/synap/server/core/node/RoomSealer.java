@@ -103,7 +103,9 @@ public final class RoomSealer {
         ToLongFunction<Shard> first = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                if (execute(shard, room, rooms.nextReseal(room, removedBefore, RunId.random(names)), access)) {
+                StreamOperation.Reseal next = rooms.nextReseal(room, removedBefore, RunId.random(names));
+                // A damaged file must stay under its name until it is repaired.
+                if (next != null && history.isStored(next.source()) && execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;
                 }

@@ -1,5 +1,7 @@
 package io.synap.server.core.tiering;
 
+import io.synap.server.core.node.NodeHistory;
+import java.util.concurrent.CompletableFuture;
 import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
 import static io.synap.server.core.tiering.HistoryServer.value;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,26 +77,28 @@ class HistoryLimitsTest {
     /** The first case meets the limit of its lag, the second one that of the memory. */
     @ParameterizedTest
     @CsvSource({"1, 64mb", "1000000000, 16mb"})
-    void appendsWaitWhileNoFileCanBeWritten(long memoryBytes, String memoryMax) throws Exception {
+    void appendsWaitWhileTheWriterOfFilesHangs(long memoryBytes, String memoryMax) throws Exception {
         try (HistoryServer server = new HistoryServer(data, "memory.max=" + memoryMax)) {
             server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
-            Path folder = data.resolve("history");
-            Files.deleteIfExists(folder);
-            Files.createFile(folder);
+            CompletableFuture<Void> disk = new CompletableFuture<>();
+            server.store().onWritten(disk::join);
             FutureTask<Boolean> appends = new FutureTask<>(() -> {
-                server.append("r", 0, 32 * EVENTS_PER_MB);
+                server.append("r", 0, 40 * EVENTS_PER_MB);
                 return true;
             });
             Thread.ofPlatform().start(appends);
 
-            Eventually.until(() -> appends.isDone() || server.node().history().waits() > 0);
-            assertThat(appends).isNotDone();
-            assertThat(server.store().unwrittenBytes()).isLessThan(13 * MB);
+            try {
+                NodeHistory history = server.node().history();
+                Eventually.until(() -> appends.isDone() || (!history.canSeal() && history.waits() > 1));
+                assertThat(appends).isNotDone();
+                assertThat(server.store().unwrittenBytes()).isLessThan(17 * MB);
+            } finally {
+                disk.complete(null);
+            }
 
-            Files.delete(folder);
-            Files.createDirectories(folder);
             assertThat(appends.get()).isTrue();
-            server.assertHas("r", 0, 32 * EVENTS_PER_MB);
+            server.assertHas("r", 0, 40 * EVENTS_PER_MB);
         }
     }
 

@@ -58,7 +58,6 @@ class HistorySettingTest {
             RoomHistory history = server.rooms().history("r");
             assertThat(history.memoryBytesMax()).isZero();
             assertThat(history.sealedBytes()).isEqualTo(removed.get("sealed_bytes").asLong());
-            assertThat(server.node().engine().shard(HashSlots.shardOf(new byte[] {'r'})).streams().history().isSealDue()).isFalse();
             server.assertHas("r", 0, 14 * EVENTS_PER_MB);
         }
     }

@@ -1,0 +1,78 @@
+package io.synap.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.Eventually;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A server that starts to write seals what its predecessor has left, without a further append. */
+@Timeout(120)
+class SealingFailoverTest {
+    private static final String LARGE = "x".repeat(200_000);
+
+    @TempDir
+    Path folder;
+
+    private static FileRunStore store(DataNode node) {
+        return Objects.requireNonNull(node.history().store());
+    }
+
+    private static void fillDisk(DataNode node) {
+        store(node).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        Eventually.until(() -> !store(node).hasDiskSpace());
+    }
+
+    @Test
+    void promotedReplicaSeals() throws IOException {
+        try (var primary = new InProcessServerFixture(folder.resolve("one"));
+                var replica =
+                        new InProcessServerFixture(folder.resolve("two"), "replication.follow=" + primary.address())) {
+            replica.awaitCopyOf(primary);
+            fillDisk(TestServer.node(primary.server()));
+            for (int i = 1; i <= 4; i++) {
+                assertThat(primary.redis("XADD", "r", i + "-0", "v", LARGE)).isEqualTo(i + "-0");
+            }
+            assertThat(primary.redis("SGETORCREATE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
+            replica.awaitCopyOf(primary);
+            assertThat(store(TestServer.node(replica.server())).referenced()).isEmpty();
+
+            assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+
+            Eventually.until(() -> !store(TestServer.node(replica.server())).stored().isEmpty());
+            assertThat(replica.redis("XRANGE", "r", "1", "1")).isEqualTo(List.of(List.of("1-0", List.of("v", LARGE))));
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void nextLeaderSealsOnAllMembers() throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+            String first = cluster.leader();
+            Eventually.until(() -> cluster.node(first).featureLevel().allows(FeatureLevel.HISTORY));
+            fillDisk(cluster.node(first));
+            var _ = cluster.request(first, "PUT", "/streams/r", "{}").join();
+            for (int i = 0; i < 4; i++) {
+                var _ = cluster.request(first, "POST", "/streams/r/events", "{'data':'" + LARGE + "'}").join();
+            }
+            assertThat(cluster.request(first, "PUT", "/streams/r", "{'retention':{'memory_bytes':1}}").join().body())
+                    .contains("\"sealed_bytes\":0");
+
+            cluster.transferTo(cluster.followers().getFirst());
+
+            for (String member : InProcessCluster.VOTERS) {
+                Eventually.until(() -> !store(cluster.node(member)).stored().isEmpty());
+            }
+        }
+    }
+}
