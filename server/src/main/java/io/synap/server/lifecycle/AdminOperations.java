@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.DataDirectory;
@@ -16,6 +15,7 @@ import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.IOException;

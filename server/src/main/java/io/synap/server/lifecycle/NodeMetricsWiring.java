@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.core.commandstats.CommandMetrics;
 import io.synap.server.core.commandstats.ResourceMetricFamily;
 import io.synap.server.core.durability.PersistenceMetrics;
@@ -9,6 +8,7 @@ import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedMetrics;
 import io.synap.server.data.kv.KeyspaceMetrics;

@@ -1,8 +1,5 @@
 package io.synap.server.lifecycle;
 
-import io.synap.server.config.HistoryConfig;
-import io.synap.replication.tiering.RunStoreOptions;
-import io.synap.server.core.tiering.SealingThread;
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
 import io.synap.engine.kv.EvictionPolicy;
@@ -27,8 +24,10 @@ import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.config.DirectMemory;
+import io.synap.server.config.HistoryConfig;
 import io.synap.server.config.PersistenceConfig;
 import io.synap.server.config.ReadLocation;
 import io.synap.server.config.ReadProof;
@@ -38,6 +37,7 @@ import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.tiering.SealingThread;
 import io.synap.server.core.time.ClockSources;
 import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.LeaderTracker;

@@ -49,7 +49,8 @@ class SealingFailoverTest {
 
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
 
-            Eventually.until(() -> !store(TestServer.node(replica.server())).stored().isEmpty());
+            Eventually.until(
+                    () -> !store(TestServer.node(replica.server())).stored().isEmpty());
             assertThat(replica.redis("XRANGE", "r", "1", "1")).isEqualTo(List.of(List.of("1-0", List.of("v", LARGE))));
         }
     }
@@ -63,9 +64,12 @@ class SealingFailoverTest {
             fillDisk(cluster.node(first));
             var _ = cluster.request(first, "PUT", "/streams/r", "{}").join();
             for (int i = 0; i < 4; i++) {
-                var _ = cluster.request(first, "POST", "/streams/r/events", "{'data':'" + LARGE + "'}").join();
+                var _ = cluster.request(first, "POST", "/streams/r/events", "{'data':'" + LARGE + "'}")
+                        .join();
             }
-            assertThat(cluster.request(first, "PUT", "/streams/r", "{'retention':{'memory_bytes':1}}").join().body())
+            assertThat(cluster.request(first, "PUT", "/streams/r", "{'retention':{'memory_bytes':1}}")
+                            .join()
+                            .body())
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());

@@ -1,10 +1,10 @@
 package io.synap.server.process;
 
-import io.synap.server.core.node.FeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
+import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +58,9 @@ class ClusterUpgradeTest {
         Eventually.until(() -> shows(0, "\"understands\":" + FeatureLevel.MAX) && shows(0, "\"understands\":1"));
         assertThat(members.status(0)).contains("\"feature_level\":1");
         assertThat(members.call(0, "HSET", "h", "f", "v")).asString().contains("TRYAGAIN");
-        assertThat(members.call(0, "SCREATE", "r", "MEMORYBYTES", "1")).asString().contains("TRYAGAIN");
+        assertThat(members.call(0, "SCREATE", "r", "MEMORYBYTES", "1"))
+                .asString()
+                .contains("TRYAGAIN");
         upgrade(2);
         for (int i = 0; i < ClusterProcesses.COUNT; i++) {
             int member = i;
@@ -71,12 +73,14 @@ class ClusterUpgradeTest {
         Eventually.until(() -> Files.exists(members.data(2).resolve("FEATURE_LEVEL")));
         members.get(2).kill();
         assertThatThrownBy(() -> members.start(2, EARLIER))
-                .hasMessageContaining("the data has feature level " + FeatureLevel.MAX + ", and this version understands up to 1");
+                .hasMessageContaining(
+                        "the data has feature level " + FeatureLevel.MAX + ", and this version understands up to 1");
         // Neither can the earlier version join.
         members.start(ClusterProcesses.COUNT, EARLIER);
         assertThat(members.get(ClusterProcesses.COUNT).process().waitFor(60, TimeUnit.SECONDS))
                 .isTrue();
-        assertThat(members.get(ClusterProcesses.COUNT).log()).contains("the cluster has feature level " + FeatureLevel.MAX);
+        assertThat(members.get(ClusterProcesses.COUNT).log())
+                .contains("the cluster has feature level " + FeatureLevel.MAX);
         upgrade(2);
     }
 

@@ -1,6 +1,5 @@
 package io.synap.server.core.node;
 
-import io.synap.protocol.tiering.RunId;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -9,6 +8,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.core.limit.LimitHitCounter;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +139,8 @@ public final class NodeHistory {
             return false;
         }
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            if (node.shard(index).isServed() && node.shard(index).streams().history().hasSealable()) {
+            if (node.shard(index).isServed()
+                    && node.shard(index).streams().history().hasSealable()) {
                 return true;
             }
         }
@@ -177,7 +178,8 @@ public final class NodeHistory {
         if (isDiskFull) {
             throw LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,
-                    "the disk is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms with history, or free space"));
+                    "the disk is below persistence.history.disk_reserve_bytes, or cannot be written; trim"
+                            + " rooms with history, or free space"));
         }
         // A script would wait with its shard locked, in which nothing is sealed.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {

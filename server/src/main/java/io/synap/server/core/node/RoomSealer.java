@@ -77,7 +77,9 @@ public final class RoomSealer {
         Comparator<StreamRoom> byExcess =
                 Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
         return inShard(index, access, shard -> {
-            for (StreamRoom room : shard.streams().history().sealable().stream().sorted(byExcess).toList()) {
+            for (StreamRoom room : shard.streams().history().sealable().stream()
+                    .sorted(byExcess)
+                    .toList()) {
                 long sealed = seal(shard, room, keepBytes.applyAsLong(room), access);
                 if (sealed > 0) {
                     return sealed;
@@ -138,7 +140,8 @@ public final class RoomSealer {
             long encoded = StreamOperationCodec.write(operation, writer);
             EncodedOperation.setDatabase(encoded, room.database());
             access.ensureLevel(encoded);
-            return access.writeTo(shard.index(), encoded, ShardAccessor.noSink()).applied();
+            return access.writeTo(shard.index(), encoded, ShardAccessor.noSink())
+                    .applied();
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);

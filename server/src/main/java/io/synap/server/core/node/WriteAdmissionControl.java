@@ -262,7 +262,8 @@ final class WriteAdmissionControl {
             return false;
         }
         if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if ((transaction.written == 0 && !canSealFor(need)) || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
+            if ((transaction.written == 0 && !canSealFor(need))
+                    || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
                 return false;
             }
             transaction.overcommit += need;
@@ -273,7 +274,8 @@ final class WriteAdmissionControl {
 
     /** Whether sealing after the transaction frees the memory that it lacks. */
     private boolean canSealFor(long need) {
-        return need - Math.min(free, familiesFree) <= OVERCOMMIT_BYTES_MAX && node.history().canFreeMemory();
+        return need - Math.min(free, familiesFree) <= OVERCOMMIT_BYTES_MAX
+                && node.history().canFreeMemory();
     }
 
     /** Seals events and evicts keys for what transactions have overcommitted. */

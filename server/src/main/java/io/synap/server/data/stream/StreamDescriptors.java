@@ -76,8 +76,8 @@ public final class StreamDescriptors {
             integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
     public static final Field MEMORY_BYTES = integer(
                     "memory_bytes",
-                    "The size of the newest events, which stay in memory; older ones are sealed to disk. With null or 0,"
-                            + " none are sealed.")
+                    "The size of the newest events, which stay in memory; older ones are sealed to disk. With null or"
+                            + " 0, none are sealed.")
             .orNull();
     public static final FieldSchema HISTORY_SIZES = optional(
             integer("memory_bytes", "With history: the size of the events in memory."),
@@ -125,7 +125,8 @@ public final class StreamDescriptors {
             EVENT_METADATA,
             optional(FIELDS));
     public static final Field EVENTS = array("events", NEW_EVENT, "Several events, instead of the other fields.");
-    private static final FieldSchema RETENTION_LIMITS = type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS, MEMORY_BYTES));
+    private static final FieldSchema RETENTION_LIMITS =
+            type("Retention", optional(RETENTION_COUNT, BYTES, AGE_MS, MEMORY_BYTES));
     public static final Field RETENTION = field("retention", RETENTION_LIMITS, "Which events are kept.");
     public static final FieldSchema NEW_TOPIC_EVENT =
             type("NewTopicEvent", NEW_EVENT, optional(EVENT_TYPE, PARTITION_ID));

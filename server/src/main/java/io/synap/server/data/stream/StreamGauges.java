@@ -48,7 +48,8 @@ public final class StreamGauges implements MetricSource {
                     length + more.length,
                     Math.max(lastOffset, more.lastOffset),
                     Math.max(oldestAgeMillis, more.oldestAgeMillis),
- memoryBytes + more.memoryBytes, sealedBytes + more.sealedBytes);
+                    memoryBytes + more.memoryBytes,
+                    sealedBytes + more.sealedBytes);
         }
     }
 
@@ -96,8 +97,18 @@ public final class StreamGauges implements MetricSource {
                 figures -> figures.oldestAgeMillis() / 1000.0);
         Map<String, RoomStats> withHistory = new TreeMap<>(rooms);
         withHistory.values().removeIf(room -> room.sealedBytes() == 0);
-        room(families, withHistory, "stream_memory_bytes", "Events in memory, of a room with sealed events.", RoomStats::memoryBytes);
-        room(families, withHistory, "stream_sealed_bytes", "Sealed events of a room, before compression.", RoomStats::sealedBytes);
+        room(
+                families,
+                withHistory,
+                "stream_memory_bytes",
+                "Events in memory, of a room with sealed events.",
+                RoomStats::memoryBytes);
+        room(
+                families,
+                withHistory,
+                "stream_sealed_bytes",
+                "Sealed events of a room, before compression.",
+                RoomStats::sealedBytes);
         families.gauge(GROUP_LAG, GROUP_LAG_HELP, points -> {
             for (GroupStats each : groups) {
                 addLag(points, each.lag(), "shared", each.group(), each.room());

@@ -102,7 +102,7 @@ public final class StreamService {
                 either(settings.bytesMax(), defaults.bytesMax()),
                 either(settings.ageMillisMax(), defaults.ageMillisMax()),
                 settings.compacted(),
- settings.memoryBytes());
+                settings.memoryBytes());
         // No other client creates or deletes the room between the two operations.
         access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
         try {

@@ -10,10 +10,22 @@ import io.synap.protocol.operation.EpochSequenceNumbers;
  * @param nextOffset the offset of the next event
  */
 public record PartitionStats(
-        long epoch, long firstOffset, long nextOffset, long events, long bytes, StreamRoom.Config config, long sealedBytes) {
+        long epoch,
+        long firstOffset,
+        long nextOffset,
+        long events,
+        long bytes,
+        StreamRoom.Config config,
+        long sealedBytes) {
     static PartitionStats of(StreamRoom room) {
         return new PartitionStats(
-                room.epoch(), room.firstOffset(), room.nextOffset(), room.length(), room.bytes(), room.config(), room.sealedBytes());
+                room.epoch(),
+                room.firstOffset(),
+                room.nextOffset(),
+                room.length(),
+                room.bytes(),
+                room.config(),
+                room.sealedBytes());
     }
 
     /** The lag in events of a group with this committed offset. */

@@ -1,11 +1,11 @@
 package io.synap.server.data.topic;
 
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
@@ -80,7 +80,9 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         Map<Bytes, Optional<PartitionStats>> byRoom = new HashMap<>();
         for (DataInputStream in : groups.ask(READ, shards, request)) {
             while (in.available() > 0) {
-                byRoom.put(rooms.get(in.readInt()), in.readBoolean() ? Optional.of(read(in, withHistory)) : Optional.empty());
+                byRoom.put(
+                        rooms.get(in.readInt()),
+                        in.readBoolean() ? Optional.of(read(in, withHistory)) : Optional.empty());
             }
         }
         return new RemotePartitionStats(byRoom);
@@ -126,7 +128,8 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
                 in.readLong(),
                 in.readLong(),
                 in.readLong(),
-                new StreamRoom.Config(in.readLong(), in.readLong(), in.readLong(), in.readBoolean(), withHistory ? in.readLong() : 0),
- withHistory ? in.readLong() : 0);
+                new StreamRoom.Config(
+                        in.readLong(), in.readLong(), in.readLong(), in.readBoolean(), withHistory ? in.readLong() : 0),
+                withHistory ? in.readLong() : 0);
     }
 }

@@ -311,9 +311,10 @@ public final class SharedTopicCoordinator {
         if (groups.leader(group) == null) {
             throw new SynapException(ErrorCode.NO_LEADER, "group " + group + " of the cluster has no leader");
         }
-        int level = table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
-                ? FeatureLevel.HISTORY
-                : FeatureLevel.SHARED_TOPICS;
+        int level =
+                table.all().values().stream().anyMatch(topic -> topic.settings().memoryBytes() != null)
+                        ? FeatureLevel.HISTORY
+                        : FeatureLevel.SHARED_TOPICS;
         if (!groups.allows(group, level)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,

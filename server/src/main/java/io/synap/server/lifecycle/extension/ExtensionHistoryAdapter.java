@@ -9,7 +9,8 @@ import java.util.Optional;
 public record ExtensionHistoryAdapter(NodeHistory history, long diskBytes) implements ExtensionHistory {
     /** @param data the data directory; empty without persistence */
     public static ExtensionHistory of(NodeHistory history, Optional<Path> data) {
-        return new ExtensionHistoryAdapter(history, data.map(folder -> folder.toFile().getTotalSpace()).orElse(0L));
+        return new ExtensionHistoryAdapter(
+                history, data.map(folder -> folder.toFile().getTotalSpace()).orElse(0L));
     }
 
     @Override

@@ -111,8 +111,10 @@ class TopicsAcrossGroupsTest {
             cluster.publish(2, "long", 3, "x".repeat(200_000));
         }
 
-        Eventually.until(() -> cluster.get(1, "/topics/long").at("/partitions/3/sealed_bytes").asLong() > 0);
-        assertThat(cluster.get(2, "/topics/long").at("/retention/memory_bytes").asLong()).isEqualTo(1000);
+        Eventually.until(() ->
+                cluster.get(1, "/topics/long").at("/partitions/3/sealed_bytes").asLong() > 0);
+        assertThat(cluster.get(2, "/topics/long").at("/retention/memory_bytes").asLong())
+                .isEqualTo(1000);
         assertThat(cluster.get(2, "/topics/long").findValues("sealed_bytes")).hasSize(4);
         cluster.ok(2, "DELETE", "/topics/long", "");
     }

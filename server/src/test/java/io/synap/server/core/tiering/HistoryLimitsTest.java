@@ -1,7 +1,5 @@
 package io.synap.server.core.tiering;
 
-import io.synap.server.core.node.NodeHistory;
-import java.util.concurrent.CompletableFuture;
 import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
 import static io.synap.server.core.tiering.HistoryServer.value;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,10 +8,11 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomSettings;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.NodeHistory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,7 +54,8 @@ class HistoryLimitsTest {
             int each = 3 * EVENTS_PER_MB;
 
             for (int i = 0; i < each; i++) {
-                assertThat(server.redis.call("EVAL", SCRIPT, "1", "r", i + "-1", value(i))).isEqualTo(i + "-1");
+                assertThat(server.redis.call("EVAL", SCRIPT, "1", "r", i + "-1", value(i)))
+                        .isEqualTo(i + "-1");
             }
             for (int i = each; i < 2 * each; i++) {
                 var _ = server.redis.call("MULTI");
@@ -69,7 +69,7 @@ class HistoryLimitsTest {
             assertThat(server.node().engine().familyBytes()).isLessThan(2 * MB);
             assertThat(server.http.get("/api/v1/topics/t").ok().findValues("sealed_bytes"))
                     .hasSize(2)
-                    .anyMatch(sealed -> sealed.asLong() > 0);
+                    .anyMatch(bytes -> bytes.asLong() > 0);
             server.assertHas("r", 0, 2 * each);
         }
     }
@@ -114,7 +114,10 @@ class HistoryLimitsTest {
             Eventually.until(() -> !server.store().hasDiskSpace());
 
             assertThat(server.append("r", EVENTS_PER_MB)).asString().contains("MISCONF", "disk_reserve_bytes");
-            assertThat(server.http.post("/api/v1/topics/t/events", "{\"event\":\"e\",\"data\":1}").code()).isEqualTo("DISK_FULL");
+            assertThat(server.http
+                            .post("/api/v1/topics/t/events", "{\"event\":\"e\",\"data\":1}")
+                            .code())
+                    .isEqualTo("DISK_FULL");
             assertThat(server.http.get("/metrics").text()).contains("synap_history_disk_full 1");
             server.append("plain", 0, 2);
             assertThat(server.redis.call("SET", "key", "value")).isEqualTo("OK");

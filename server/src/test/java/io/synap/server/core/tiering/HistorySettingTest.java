@@ -1,7 +1,5 @@
 package io.synap.server.core.tiering;
 
-import io.synap.replication.tiering.RunStoreOptions;
-import io.synap.protocol.HashSlots;
 import static io.synap.server.core.tiering.HistoryServer.EVENTS_PER_MB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +9,7 @@ import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomSettings;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.raft.FeatureLevelFile;
+import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
@@ -42,7 +41,8 @@ class HistorySettingTest {
         }
         try (HistoryServer server = new HistoryServer(data)) {
             assertThat(server.rooms().history("r").memoryBytesMax()).isEqualTo(4 * MB);
-            assertThat(server.redis.call("SGETORCREATE", "r", "memorybytes", "1000")).isEqualTo("EXISTS");
+            assertThat(server.redis.call("SGETORCREATE", "r", "memorybytes", "1000"))
+                    .isEqualTo("EXISTS");
             server.awaitMemory("r", MB / 2);
             assertThat(server.node().engine().usedBytes()).isLessThan(2 * MB);
             assertThat((Long) server.redis.call("MEMORY", "USAGE", "r")).isLessThan(MB);
@@ -52,12 +52,15 @@ class HistorySettingTest {
                     .contains("synap_history_disk_full 0");
             assertThat(server.redis.call("INFO", "persistence")).asString().containsPattern("sealed_files:[1-9]");
 
-            JsonNode removed = server.http.send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":null}}").ok();
+            JsonNode removed = server.http
+                    .send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":null}}")
+                    .ok();
             server.append("r", 12 * EVENTS_PER_MB, 14 * EVENTS_PER_MB);
 
             RoomHistory history = server.rooms().history("r");
             assertThat(history.memoryBytesMax()).isZero();
-            assertThat(history.sealedBytes()).isEqualTo(removed.get("sealed_bytes").asLong());
+            assertThat(history.sealedBytes())
+                    .isEqualTo(removed.get("sealed_bytes").asLong());
             server.assertHas("r", 0, 14 * EVENTS_PER_MB);
         }
     }
@@ -66,14 +69,17 @@ class HistorySettingTest {
     void singleServerRaisesItsLevelWithTheFirstRoomThatHasHistory() throws IOException {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster raises its level by itself");
         try (HistoryServer server = new HistoryServer(data)) {
-            JsonNode plain = server.http.send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":0}}").ok();
+            JsonNode plain = server.http
+                    .send("PUT", ROOM, "{\"retention\":{\"memory_bytes\":0}}")
+                    .ok();
             assertThat(plain.toString()).doesNotContain("memory_bytes", "sealed_bytes");
             server.append("r", 0, 2);
         }
         FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data);
 
         try (HistoryServer server = new HistoryServer(data)) {
-            assertThat(server.rooms().getOrCreate("r", RoomSettings.unchanged(), MB)).isFalse();
+            assertThat(server.rooms().getOrCreate("r", RoomSettings.unchanged(), MB))
+                    .isFalse();
         }
 
         assertThatThrownBy(() -> FeatureLevelFile.ensureAtMost(FeatureLevel.HISTORY - 1, new DiskFileStore(), data))
@@ -86,15 +92,25 @@ class HistorySettingTest {
             String both = "{\"retention\":{\"memory_bytes\":5},\"compaction\":\"key\"}";
             assertThat(server.http.send("PUT", ROOM, both).text()).contains("exclude each other");
             assertThat(server.http.post("/api/v1/topics/t", both).text()).contains("exclude each other");
-            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES", "-1")).asString().contains("at least 0");
-            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES")).asString().contains("syntax");
-            assertThat(server.redis.call("SGETORCREATE", "r", "MEMORY", "1")).asString().contains("syntax");
+            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES", "-1"))
+                    .asString()
+                    .contains("at least 0");
+            assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES"))
+                    .asString()
+                    .contains("syntax");
+            assertThat(server.redis.call("SGETORCREATE", "r", "MEMORY", "1"))
+                    .asString()
+                    .contains("syntax");
             assertThat(server.redis.call("EXISTS", "r")).isEqualTo(0L);
 
             server.rooms().create("compacted", RoomSettings.unchanged().compactByKey(true));
-            assertThat(server.redis.call("SGETORCREATE", "compacted", "MEMORYBYTES", "5")).asString().contains("exclude each other");
-            var _ = server.redis.call("SCREATE", "r", "MAXLEN", "1", "MAXBYTES", "2", "MAXAGE", "3", "MEMORYBYTES", "4");
-            assertThat(server.http.send("PUT", ROOM, "{\"compaction\":\"key\"}").text()).contains("exclude each other");
+            assertThat(server.redis.call("SGETORCREATE", "compacted", "MEMORYBYTES", "5"))
+                    .asString()
+                    .contains("exclude each other");
+            var _ = server.redis.call(
+                    "SCREATE", "r", "MAXLEN", "1", "MAXBYTES", "2", "MAXAGE", "3", "MEMORYBYTES", "4");
+            assertThat(server.http.send("PUT", ROOM, "{\"compaction\":\"key\"}").text())
+                    .contains("exclude each other");
             assertThat(server.http.get(ROOM).ok().get("retention"))
                     .hasToString("{\"count\":1,\"bytes\":2,\"age_ms\":3,\"memory_bytes\":4}");
         }
@@ -104,7 +120,9 @@ class HistorySettingTest {
     void settingNeedsPersistence() {
         Assumptions.assumeFalse(DelayedQuorum.EVERYWHERE, "a cluster has persistence");
         for (String path : List.of("/stream/no-disk", "/api/v1/topics/no-disk")) {
-            assertThat(LogServerFixture.shared().post(path, "{\"retention\":{\"memory_bytes\":5}}").text())
+            assertThat(LogServerFixture.shared()
+                            .post(path, "{\"retention\":{\"memory_bytes\":5}}")
+                            .text())
                     .contains("NOT_SUPPORTED", "persistence.enabled");
         }
     }
@@ -142,7 +160,8 @@ class HistorySettingTest {
                 Eventually.until(() -> server.node().history().sealer().reseals() == 1);
             }
 
-            assertThat(server.node().engine().runs().keySet().containsAll(before)).isFalse();
+            assertThat(server.node().engine().runs().keySet().containsAll(before))
+                    .isFalse();
             server.assertHas("r", 1, EVENTS_PER_MB);
         }
     }

@@ -27,7 +27,7 @@ public final class RoomSettingsJson {
                 bound(retention, StreamDescriptors.BYTES.name()),
                 bound(retention, StreamDescriptors.AGE_MS.name()),
                 compacted(fields),
- bound(retention, StreamDescriptors.MEMORY_BYTES.name()));
+                bound(retention, StreamDescriptors.MEMORY_BYTES.name()));
     }
 
     private static @Nullable Long bound(JsonObjectReader retention, String name) {

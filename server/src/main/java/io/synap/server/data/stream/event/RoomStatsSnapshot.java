@@ -42,7 +42,7 @@ public record RoomStatsSnapshot(
                 room.nextOffset(),
                 StreamIdCodec.text(room.lastIdMillis(), room.lastIdNumber()),
                 room.bytes(),
- room.sealedBytes(),
+                room.sealedBytes(),
                 room.entriesAdded(),
                 consumed(room.groups()),
                 access.toWall(room.created()),

@@ -1,8 +1,5 @@
 package io.synap.server.data.stream.room;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.List;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamEventFieldCursor;
@@ -26,6 +23,9 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The commands of the hivellm/synap-compatible API on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event.
@@ -82,7 +82,10 @@ final class RespCompatStreamCommands {
         Map<String, Long> given = new HashMap<>();
         for (int at = 2; at < call.count(); at += 2) {
             int index = at;
-            String option = OPTIONS.stream().filter(name -> call.is(index, name)).findFirst().orElse(null);
+            String option = OPTIONS.stream()
+                    .filter(name -> call.is(index, name))
+                    .findFirst()
+                    .orElse(null);
             if (option == null && at == 2 && mode == Mode.CREATE) {
                 // The hivellm/synap-compatible API has further arguments, which have no effect.
                 break;
