@@ -69,7 +69,7 @@ public class RoomConsumerGroups {
     }
 
     /** Whether an event is kept for the groups. */
-    boolean keepsEvents() {
+    public boolean keepsEvents() {
         return kept != null && !kept.isEmpty();
     }
 

@@ -26,7 +26,7 @@ final class ErrorHints {
             case RESULT_FORGOTTEN -> "the request was executed exactly once: read the data that it changed";
             case READ_ONLY -> "write to the primary";
             case HISTORY_UNREADABLE -> "restore the file from a backup or a replica, or trim its events";
- case STORAGE_FAILED -> "check the server's log and its disk";
+            case STORAGE_FAILED -> "check the server's log and its disk";
             default ->
                 switch (code.kind()) {
                     case UNAVAILABLE -> "nothing was executed: retry later";

@@ -18,7 +18,10 @@ public record HistoryConfig(
                 live = true,
                 about = "Free disk space below which appends to these rooms are refused; auto is 5 % of the disk, from"
                         + " 64 MB to 1 GB.")
-        OptionalLong diskReserveBytes) {
+        OptionalLong diskReserveBytes,
+
+        @Setting(value = "10000", range = "1..600000", live = true, about = "How long a read waits for the disk.")
+        int readTimeoutMillis) {
 
     /** @param memoryBytes the value of {@code memory.max} */
     public long cacheBytes(long memoryBytes) {

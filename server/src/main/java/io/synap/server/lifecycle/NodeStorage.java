@@ -244,6 +244,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         if (persistence != null) {
             persistence.log().onFailure(node::fault);
             persistence.runs().change(historyOptions(config));
+            node.history().readTimeout(config.persistence().history().readTimeoutMillis());
             node.history().use(persistence.runs());
         }
         node.notifications().enable(config.pubsub().notices());
@@ -358,6 +359,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
             persistence.snapshots().change(snapshotOptions(config));
+            node.history().readTimeout(config.persistence().history().readTimeoutMillis());
             persistence.runs().change(historyOptions(config));
             persistence.log().holds().limit(config.replication().logBytesMax());
         }

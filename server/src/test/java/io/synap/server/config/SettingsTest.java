@@ -51,7 +51,7 @@ class SettingsTest {
                                 64 << 20,
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
-                                new HistoryConfig(OptionalLong.empty(), OptionalLong.empty())),
+                                new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000)),
                         new LimitsConfig(
                                 32 << 20, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000,
                                 1000, 1000),

@@ -1,6 +1,5 @@
 package io.synap.server.core.dispatch;
 
-import io.synap.server.core.node.HistoryMissException;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.extension.command.RetryAfterException;
@@ -13,6 +12,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -264,9 +264,11 @@ public final class ReplyScheduler {
                 return;
             }
         } catch (HistoryMissException miss) {
- defer(reply, slice, miss);
- return;
- } catch (ShardBusyException busy) { if (waits( reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
+            defer(reply, slice, miss);
+            return;
+        } catch (ShardBusyException busy) {
+            if (waits(
+                    reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
                 return;
             }
         } catch (ShardNotServedException away) {
@@ -435,7 +437,8 @@ public final class ReplyScheduler {
             });
             return true;
         }
-        reply.awaitsLogCapacity(true); busy.retry(
+        reply.awaitsLogCapacity(true);
+        busy.retry(
                 timers,
                 mustComplete,
                 () -> loop.execute(() -> {

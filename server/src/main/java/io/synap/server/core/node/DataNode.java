@@ -52,7 +52,7 @@ public final class DataNode {
     private final ShardGroupTopology groups;
     private final LongScriptLocks longScriptLocks;
     volatile TransactionSizeLimit transactionLimit = TransactionSizeLimit.DEFAULT;
-    volatile long historyTimeoutMillis = 10_000;
+
     private final KeyChangeNotifier keyChanges = new KeyChangeNotifier();
     private final ShardTransactionLocks replaying;
     private final @Nullable WriteAheadLog log;
@@ -296,11 +296,6 @@ public final class DataNode {
 
     public void limit(TransactionSizeLimit limit) {
         transactionLimit = limit;
-    }
-
-    /** Sets how long a read waits for sealed events. */
-    public void historyTimeout(long millis) {
-        historyTimeoutMillis = millis;
     }
 
     public StorageEngine engine() {

@@ -27,13 +27,15 @@ public final class HistoryLoad implements AutoCloseable {
         this.ranges = ranges;
         this.timeoutMillis = timeoutMillis;
         this.attempts = attempts;
-        
+
         var _ = store.load(ranges).whenComplete((pin, failure) -> {
             if (failure != null) {
                 pinned.completeExceptionally(failure instanceof CompletionException ? failure.getCause() : failure);
             } else if (!pinned.complete(pin)) {
-                pin.close(); } });
- var _ = pinned.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS);
+                pin.close();
+            }
+        });
+        var _ = pinned.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Completes on any thread when the load has succeeded, failed or timed out. */
@@ -45,21 +47,25 @@ public final class HistoryLoad implements AutoCloseable {
         return pinned.isDone();
     }
 
-    boolean isPinned() { return pinned.isDone() && !pinned.isCompletedExceptionally(); }
+    boolean isPinned() {
+        return pinned.isDone() && !pinned.isCompletedExceptionally();
+    }
 
-/** The error for a read that misses these ranges; null unless the load has failed and had one of them. */
+    /** The error for a read that misses these ranges; null unless the load has failed and had one of them. */
     @Nullable
     SynapException failureOf(List<RunRange> missed) {
         if (!pinned.isCompletedExceptionally() || missed.stream().noneMatch(this::overlaps)) {
             return null;
         }
         return switch (pinned.exceptionNow()) {
+            case SynapException refused
+            when !refused.code().retryIsSafe() -> new SynapException(ErrorCode.LIMIT_REACHED, message(refused));
             case SynapException refused -> new SynapException(ErrorCode.HISTORY_UNAVAILABLE, message(refused));
             case TimeoutException _ ->
                 new SynapException(
                         ErrorCode.HISTORY_UNAVAILABLE,
                         "sealed events were not read from disk within " + timeoutMillis
-                                + " ms; retry later");
+                                + " ms (persistence.history.read_timeout_ms); retry later");
             case Throwable unreadable -> new SynapException(ErrorCode.HISTORY_UNREADABLE, message(unreadable));
         };
     }
@@ -68,9 +74,11 @@ public final class HistoryLoad implements AutoCloseable {
         return String.valueOf(failure.getMessage());
     }
 
-    private boolean overlaps(RunRange other) { return ranges.stream().anyMatch(one -> one.run().equals(other.run())
-                && one.position() - other.position() < other.length()
-                && other.position() - one.position() < one.length());
+    private boolean overlaps(RunRange other) {
+        return ranges.stream()
+                .anyMatch(one -> one.run().equals(other.run())
+                        && one.position() - other.position() < other.length()
+                        && other.position() - one.position() < one.length());
     }
 
     /** Unpins the ranges, at once or when they are loaded. Has no effect the second time. */

@@ -1,19 +1,18 @@
 package io.synap.server.core.node;
 
-import io.synap.protocol.operation.OperationFlags;
-import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.Shard;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.session.IdempotencySessionStore.RequestStatus;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.tiering.RunCacheMissException;
 import io.synap.protocol.tiering.RunRange;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -103,12 +102,11 @@ public final class HistoryReader {
 
     /** Gets the sealed events that an operation delivers, directly before it is applied. */
     void stage(Shard shard, long operation) {
-        ShardHistory history = shard.streams().history();
-        if (history.runCount() == 0 || isRepeat(shard, operation)) {
+        if (isRepeat(shard, operation)) {
             return;
         }
         var _ = translated(shard, () -> {
-            history.stage(operation, access.now(), false);
+            shard.streams().history().stage(operation, access.now(), false);
             return 0;
         });
     }
@@ -153,7 +151,8 @@ public final class HistoryReader {
 
     /** Notes the sealed events that an operation would deliver, see {@link #together}. */
     public void plan(long operation) {
-        ShardHistory history = access.shard(DataNode.shardIndex(operation)).streams().history();
+        ShardHistory history =
+                access.shard(DataNode.shardIndex(operation)).streams().history();
         history.refuseFields(true);
         try {
             history.stage(operation, access.now(), false);
@@ -189,7 +188,8 @@ public final class HistoryReader {
         if (access.transaction.hasEffects()) {
             return new SynapException(
                     ErrorCode.NOT_SUPPORTED,
-                    "a transaction or script cannot read sealed events after it has changed something; read them first");
+                    "a transaction or script cannot read sealed events after it has changed something; read them"
+                            + " first");
         }
         HistoryLoad before = loaded;
         SynapException failure = before == null ? null : before.failureOf(missed);
@@ -220,8 +220,7 @@ public final class HistoryReader {
     }
 
     HistoryLoad load(List<RunRange> ranges, int attempts) {
-        DataNode node = access.node;
-        return new HistoryLoad(Objects.requireNonNull(node.history().store()), ranges, node.historyTimeoutMillis, attempts);
+        return access.history().load(ranges, attempts);
     }
 
     /** Repeats a read after its load has ended, and closes the load. */

@@ -9,8 +9,11 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunRange;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.core.limit.LimitHitCounter;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -42,6 +45,7 @@ public final class NodeHistory {
     private final AtomicReference<CompletableFuture<Void>> progress = new AtomicReference<>(new CompletableFuture<>());
 
     private volatile @Nullable FileRunStore store;
+    private volatile long readTimeoutMillis;
 
     NodeHistory(DataNode node) {
         this.node = node;
@@ -57,6 +61,15 @@ public final class NodeHistory {
     /** Null without persistence. */
     public @Nullable FileRunStore store() {
         return store;
+    }
+
+    /** Sets how long a read waits for sealed events. */
+    public void readTimeout(long millis) {
+        readTimeoutMillis = millis;
+    }
+
+    HistoryLoad load(List<RunRange> ranges, int attempts) {
+        return new HistoryLoad(Objects.requireNonNull(store), ranges, readTimeoutMillis, attempts);
     }
 
     public RoomSealer sealer() {

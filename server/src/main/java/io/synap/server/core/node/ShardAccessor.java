@@ -108,7 +108,7 @@ public final class ShardAccessor {
         this.session = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
         this.history = new HistoryReader(this);
- this.batches = new ShardBatchWriter(node, this, admission, session);
+        this.batches = new ShardBatchWriter(node, this, admission, session);
         tick();
     }
 
@@ -117,10 +117,10 @@ public final class ShardAccessor {
     }
 
     public HistoryReader historyReader() {
- return history;
- }
+        return history;
+    }
 
- public CrossShardKeyScanner keys() {
+    public CrossShardKeyScanner keys() {
         return keys;
     }
 
@@ -287,7 +287,8 @@ public final class ShardAccessor {
     /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
         history.beginCommand();
- used = 0; event = null;
+        used = 0;
+        event = null;
         hasChanged = false;
         refused = 0;
     }
@@ -588,7 +589,7 @@ public final class ShardAccessor {
     public ShardTransaction pause() {
         ShardTransaction paused = transaction;
         paused.locks.pause();
- paused.wasPaused = true;
+        paused.wasPaused = true;
         use(spare == null ? new ShardTransaction(node) : spare);
         spare = null;
         now = time.tick();
@@ -744,7 +745,11 @@ public final class ShardAccessor {
         }
         try {
             node.ensureServing();
-            if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) { meetsRoom = true; } else { apply(shard, operation, sink); }
+            if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
+                meetsRoom = true;
+            } else {
+                apply(shard, operation, sink);
+            }
         } catch (SynapException rejected) {
             throw rejected;
         } catch (Throwable fault) {

@@ -142,8 +142,8 @@ public final class ShardTransaction {
         locks.release();
         written = 0;
         overcommit = 0;
- wasPaused = false;
- hasOtherEffects = false;
+        wasPaused = false;
+        hasOtherEffects = false;
         next = kept.address();
         end = next + KEPT_BYTES;
         if (!chunks.isEmpty()) {

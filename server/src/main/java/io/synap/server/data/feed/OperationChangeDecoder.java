@@ -66,11 +66,12 @@ final class OperationChangeDecoder {
         if (expiring) {
             body.of(operation);
         }
-        // A flush of all shards is one change. Skipped numbers, seals and moves are none, and records are not for clients.
+        // A flush of all shards is one change. Skipped numbers, seals and moves are none, and records are not for
+        // clients.
         over = type == OperationType.SKIP
                 || type == OperationType.REMEMBER
- || type == OperationType.ROOM_SEAL
- || type == OperationType.ROOM_RESEAL
+                || type == OperationType.ROOM_SEAL
+                || type == OperationType.ROOM_RESEAL
                 || OperationType.isOfMoves(type)
                 || OperationType.isOfRecords(type)
                 || (event == KeyspaceEventType.NONE && type != OperationType.ROOM_DELETE)

@@ -1,13 +1,13 @@
 package io.synap.server.data.stream;
 
-import io.synap.server.core.value.NativeByteString;
-import io.synap.protocol.HashSlots;
 import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
@@ -19,6 +19,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -53,13 +54,16 @@ public final class SharedGroupDeliveryService {
     private final ShardAccessor access;
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
- private final NativeByteString roomName = new NativeByteString();
+    private final NativeByteString roomName = new NativeByteString();
     private OperationResultSink settled = ShardAccessor.noSink();
 
     /** Whether reads and claims only note their sealed events. */
     private boolean isPlanning;
 
-    SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) { this.access = access; this.limits = limits; }
+    SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
+        this.access = access;
+        this.limits = limits;
+    }
 
     /**
      * Executes several reads or claims. If one of their rooms has history, that is one transaction, which waits for all sealed events
@@ -72,7 +76,8 @@ public final class SharedGroupDeliveryService {
             work.run();
             return;
         }
-        access.begin(rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
+        access.begin(
+                rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
         try {
             access.historyReader().together(() -> plan(plan), work);
         } finally {
@@ -83,7 +88,11 @@ public final class SharedGroupDeliveryService {
     private boolean hasHistory(byte[] name) {
         try {
             StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
-            return room != null && (room.config().memoryBytes() > 0 || access.openShard().streams().history().runCount() > 0);
+            RoomConsumerGroups groups = room == null ? null : room.groups();
+            // The room can be sealed before the next operation, and dead letters can refer to runs.
+            return room != null
+                    && groups != null
+                    && (room.config().memoryBytes() > 0 || room.sealedLength() > 0 || groups.keepsEvents());
         } finally {
             access.close();
         }
@@ -291,13 +300,14 @@ public final class SharedGroupDeliveryService {
     }
 
     private OperationOutcome execute(SharedGroupOperation operation, OperationResultSink sink) {
-        return execute(SharedGroupOperationCodec.write(operation, writer), sink); }
+        return execute(SharedGroupOperationCodec.write(operation, writer), sink);
+    }
 
     private OperationOutcome execute(long operation, OperationResultSink sink) {
         if (!isPlanning) {
             return access.write(operation, sink);
         }
-access.historyReader().plan(operation);
+        access.historyReader().plan(operation);
         return new OperationOutcome();
     }
 }

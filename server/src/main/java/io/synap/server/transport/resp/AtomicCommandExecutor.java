@@ -1,8 +1,8 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
@@ -178,8 +178,11 @@ public final class AtomicCommandExecutor {
             access.ensureServing();
             access.ensureTransactionCapacity();
         }
-        access.begin(shardsOf(command.spec(), call.arguments())); try {
- if (hasOtherEffects(command.spec())) { access.transaction().markEffect(); }
+        access.begin(shardsOf(command.spec(), call.arguments()));
+        try {
+            if (hasOtherEffects(command.spec())) {
+                access.transaction().markEffect();
+            }
             call.execute(command);
         } finally {
             access.commit();

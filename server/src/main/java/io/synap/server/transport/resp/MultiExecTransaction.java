@@ -1,6 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.server.core.node.HistoryMissException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.protocol.command.CommandSpec;
@@ -9,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
@@ -167,18 +167,20 @@ public final class MultiExecTransaction {
             access.admitEntry(growth, 0, 0);
         }
         int database = call.caller().client().database();
- long replyLimit = call.reply().limit();
- access.begin(usesAll ? named | access.groups().served() : named, usesAll);
+        long replyLimit = call.reply().limit();
+        access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {
-                executeAll(call); } } catch (HistoryMissException miss) {
- // EXEC is repeated from its first command.
- call.caller().client().select(database);
- call.reply().limit(replyLimit);
- throw miss;
- } finally {
+                executeAll(call);
+            }
+        } catch (HistoryMissException miss) {
+            // EXEC is repeated from its first command.
+            call.caller().client().select(database);
+            call.reply().limit(replyLimit);
+            throw miss;
+        } finally {
             access.commit();
         }
     }
@@ -214,7 +216,9 @@ public final class MultiExecTransaction {
     private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
         try {
             return call.loop().atomic().execute(call.caller(), arguments);
-        } catch (HistoryMissException miss) { throw miss; } catch (SynapException busy) {
+        } catch (HistoryMissException miss) {
+            throw miss;
+        } catch (SynapException busy) {
             call.reply().error(busy);
             return true;
         }

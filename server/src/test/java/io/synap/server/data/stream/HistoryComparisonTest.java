@@ -20,8 +20,9 @@ class HistoryComparisonTest {
     private static final int EVENTS = 1200;
 
     /** Times, epochs and the cursors of searches differ between rooms. */
-    private static final Pattern VARYING = Pattern.compile("(?<=\"(timestamp|lease_ends_at|died_at|handed_out_at|ended_at)\":)\\d+"
-            + "|(?<=(timestamp|seen-time|active-time), )\\d+|(?<=@\\d):\\d+(?=:)|(?<=[ ,])\\d{13}\\b");
+    private static final Pattern VARYING =
+            Pattern.compile("(?<=\"(timestamp|lease_ends_at|died_at|handed_out_at|ended_at)\":)\\d+"
+                    + "|(?<=(timestamp|seen-time|active-time), )\\d+|(?<=@\\d):\\d+(?=:)|(?<=[ ,])\\d{13}\\b");
 
     private final long seed = Long.getLong("synap.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
@@ -30,7 +31,7 @@ class HistoryComparisonTest {
     @Test
     void repliesAreThoseOfARoomInMemory(@TempDir Path folder) throws IOException {
         LoggerFactory.getLogger(getClass()).warn("-Dsynap.seed={}", seed);
-        try (HistoryServer server = new HistoryServer(folder)) {
+        try (UncachedHistoryServer server = new UncachedHistoryServer(folder)) {
             for (int room = 0; room < 2; room++) {
                 server.call("SCREATE sealed" + room + " MEMORYBYTES 1");
                 compare(server, "XGROUP CREATE @" + room + " g 0 MKSTREAM");
@@ -40,7 +41,7 @@ class HistoryComparisonTest {
             for (int i = 0; i < EVENTS; i++) {
                 compare(server, append());
             }
-            HistoryServer.awaitSealed(server.node());
+            UncachedHistoryServer.awaitSealed(server.node());
             for (int i = 0; i < COMMANDS; i++) {
                 compare(server, random.nextInt(4) == 0 ? request() : command());
             }
@@ -48,7 +49,7 @@ class HistoryComparisonTest {
         }
     }
 
-    private static void compare(HistoryServer server, String command) throws IOException {
+    private static void compare(UncachedHistoryServer server, String command) throws IOException {
         String expected = reply(server, command, "memory");
         String actual = reply(server, command, "sealed");
         if (!actual.equals(expected)) {
@@ -61,7 +62,7 @@ class HistoryComparisonTest {
         return text.replaceAll("[a-z0-9]{100,}", "…");
     }
 
-    private static String reply(HistoryServer server, String command, String prefix) throws IOException {
+    private static String reply(UncachedHistoryServer server, String command, String prefix) throws IOException {
         String named = command.replace("@", prefix);
         Object reply = null;
         if (named.contains(" /")) {
@@ -114,16 +115,22 @@ class HistoryComparisonTest {
 
     private String request() {
         String room = " /streams/" + room();
-        String receipts = IntStream.range(0, 100).mapToObj(_ -> "'" + offset() + "'").collect(Collectors.joining(","));
+        String receipts =
+                IntStream.range(0, 100).mapToObj(_ -> "'" + offset() + "'").collect(Collectors.joining(","));
         return switch (random.nextInt(9)) {
             case 0 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + pick("", "&wait_ms=1");
             case 1 -> "GET" + room + "/events?from=" + offset() + "&limit=" + count() + "&reverse=true";
             case 2 -> "GET" + room + "/events/" + offset();
             case 3 -> "GET" + room + "/events?limit=1000&correlation_id=c" + random.nextInt(50);
-            case 4, 5 -> "POST" + room + "/groups/h/receive {'consumer':'c','limit':" + count() + pick("}", ",'wait_ms':1}");
+            case 4, 5 ->
+                "POST" + room + "/groups/h/receive {'consumer':'c','limit':" + count() + pick("}", ",'wait_ms':1}");
             case 6 -> "POST" + room + "/groups/h/" + pick("nack", "reject", "ack") + " {'receipts':[" + receipts + "]}";
-            case 7 -> "POST /command {'command':'stream.group.redrive','payload':{'room':'" + room() + "','group':'h','offsets':[" + receipts.replace("'", "") + "]}}";
-            default -> "POST /command {'command':'redis.call','payload':{'args':['XRANGE','" + room() + "','" + id() + "','+','COUNT','" + count() + "']}}";
+            case 7 ->
+                "POST /command {'command':'stream.redrive','payload':{'room':'" + room() + "','group':'h','offsets':["
+                        + receipts.replace("'", "") + "]}}";
+            default ->
+                "POST /command {'command':'redis.call','payload':{'args':['XRANGE','" + room() + "','" + id()
+                        + "','+','COUNT','" + count() + "']}}";
         };
     }
 

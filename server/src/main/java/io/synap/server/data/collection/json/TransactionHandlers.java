@@ -1,6 +1,5 @@
 package io.synap.server.data.collection.json;
 
-import io.synap.server.core.node.HistoryMissException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -24,6 +23,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -326,7 +326,10 @@ final class TransactionHandlers {
                 access.ensureTransactionCapacity();
             }
             planned.command().handler().handle(step);
-            step.ensureCapacity(0); } catch (HistoryMissException miss) { throw miss; } catch (SynapException wrong) {
+            step.ensureCapacity(0);
+        } catch (HistoryMissException miss) {
+            throw miss;
+        } catch (SynapException wrong) {
 
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
                 call.identity().refused(spec.name(), loop.current().who().host(), wrong);

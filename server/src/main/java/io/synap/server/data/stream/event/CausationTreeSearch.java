@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
@@ -10,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
@@ -102,7 +102,11 @@ final class CausationTreeSearch implements SlicedReplyWriter {
                 end(out);
                 return true;
             }
-            try { step(out, path.getLast()); } catch (HistoryMissException miss) { return miss.endTurn(step > 0); }
+            try {
+                step(out, path.getLast());
+            } catch (HistoryMissException miss) {
+                return miss.endTurn(step > 0);
+            }
         }
         return false;
     }
@@ -154,7 +158,9 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             }
             ShardStreamStore space = shard.streams();
             store.batch().begin(space, 1, 0);
-            return store.access().historyReader().slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
+            return store.access()
+                    .historyReader()
+                    .slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
         } finally {
             store.access().close();
         }

@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.Shard;
 import io.synap.engine.stream.ShardStreamStore;
 import io.synap.engine.stream.StreamRoom;
@@ -11,6 +10,7 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -125,8 +125,12 @@ public final class CorrelationIdSearch {
         @Override
         public boolean write(ResultEncoder out) {
             for (int step = 0; step < TURN_STEPS; step++) {
-                try { step(); } catch (HistoryMissException miss) { return miss.endTurn(step > 0); }
- steps++;
+                try {
+                    step();
+                } catch (HistoryMissException miss) {
+                    return miss.endTurn(step > 0);
+                }
+                steps++;
                 if (away && shard == startShard) {
                     store.access().ensureServed(1L << shard);
                 } else if (away || isFull() || shard > lastShard) {
@@ -175,7 +179,9 @@ public final class CorrelationIdSearch {
                 }
                 ShardStreamStore space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                return store.access().historyReader().slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
+                return store.access()
+                        .historyReader()
+                        .slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
             } finally {
                 store.access().close();
             }

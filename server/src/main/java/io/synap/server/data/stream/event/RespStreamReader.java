@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.core.node.HistoryReader;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
@@ -12,6 +11,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.node.HistoryReader;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamLimits;

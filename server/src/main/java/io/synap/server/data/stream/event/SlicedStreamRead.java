@@ -1,8 +1,8 @@
 package io.synap.server.data.stream.event;
 
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -107,8 +107,8 @@ final class SlicedStreamRead {
             return;
         }
         long began = System.nanoTime();
- Runnable next;
- try {
+        Runnable next;
+        try {
             loop.access().tick();
             loop.call().reply().beginSlice();
             connection.client().use(loop.access());
@@ -135,7 +135,11 @@ final class SlicedStreamRead {
         }
         nanos += System.nanoTime() - began;
         if (position < parts.size()) {
-            connection.nextSlice(next); } else { finish(); } }
+            connection.nextSlice(next);
+        } else {
+            finish();
+        }
+    }
 
     /** Reads until the turn is over or sealed events are missing; returns what starts the next turn. */
     private Runnable slices(long began) {

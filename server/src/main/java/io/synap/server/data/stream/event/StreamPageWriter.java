@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.event;
 
-import java.util.function.Consumer;
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
+import java.util.function.Consumer;
 
 /**
  * Writes a page of a room's events in slices. A page that reaches its maximum size ends early. Events that are removed while

@@ -1,10 +1,9 @@
 package io.synap.server.data.stream.group;
 
-import java.util.function.Consumer;
-import io.synap.server.core.node.ShardAccessor;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
 import io.synap.server.data.stream.SharedGroupDescriptors;
@@ -16,6 +15,7 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** XCLAIM and XAUTOCLAIM: moves pending events to another consumer. Confined to one event loop. */
 final class RespStreamClaimCommands {
@@ -54,7 +54,15 @@ final class RespStreamClaimCommands {
         try {
             deliveries.together(
                     List.of(call.arguments().bytes(1)),
-                    () -> inParts(ids, part -> deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, part, ShardAccessor.noSink())),
+                    () -> inParts(
+                            ids,
+                            part -> deliveries.claim(
+                                    call.nameAt(1),
+                                    call.argument(2),
+                                    call.argument(3),
+                                    options,
+                                    part,
+                                    ShardAccessor.noSink())),
                     () -> inParts(ids, part -> claimed[0] += claim(call, options, part, events)));
             call.reply().array(claimed[0]);
             call.reply().append(events);

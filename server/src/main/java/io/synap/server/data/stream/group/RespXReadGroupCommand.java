@@ -1,12 +1,12 @@
 package io.synap.server.data.stream.group;
 
-import io.synap.engine.family.OperationResultSink;
-import io.synap.server.core.node.ShardAccessor;
 import io.synap.engine.family.OperationOutcome;
+import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDescriptors;
@@ -123,15 +123,19 @@ final class RespXReadGroupCommand {
         }
         RespReplyEncoder written = loop.newReply(reply.isResp3());
         try {
-            scope.commands().deliveries().together(request.rooms, () -> plan(request), () -> writeRooms(written, request));
-            if (request.written > 0) { RespStreamReader.beginRooms(reply, request.written);
+            scope.commands()
+                    .deliveries()
+                    .together(request.rooms, () -> plan(request), () -> writeRooms(written, request));
+            if (request.written > 0) {
+                RespStreamReader.beginRooms(reply, request.written);
                 reply.append(written);
             }
         } catch (Throwable failed) {
             written.discard();
             throw failed;
         }
-        return request.written > 0; }
+        return request.written > 0;
+    }
 
     private void plan(Request request) {
         for (int i = 0; i < request.rooms.size(); i++) {

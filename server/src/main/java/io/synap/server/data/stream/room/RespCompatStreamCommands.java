@@ -1,6 +1,5 @@
 package io.synap.server.data.stream.room;
 
-import io.synap.server.core.node.ShardAccessor;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.stream.StreamEventFieldCursor;
@@ -14,6 +13,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -129,7 +129,9 @@ final class RespCompatStreamCommands {
             batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
                 long end = room.readOutlines(from, room.nextOffset() - 1, most, READ_BYTES_MAX, ShardAccessor.noSink());
- reader.access().historyReader().readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
+                reader.access()
+                        .historyReader()
+                        .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
             }
         } finally {
             reader.close();

@@ -1,11 +1,5 @@
 package io.synap.server.data.stream.subscription;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import io.synap.server.core.node.HistoryLoad;
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -13,6 +7,8 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.node.HistoryLoad;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -28,6 +24,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The RPC with which a node reads partitions of another shard group for its subscribers. An instance answers it, and is
@@ -152,14 +152,26 @@ public final class RemotePartitionReader {
 
     /** Writes nothing for a read that waits for history. The next poll has it again, and other reads go on. */
     private void answer(int index, Read read, DataOutputStream out) throws IOException {
-        try { byte[] body = switch (read) { case Open open -> open(open); case Fetch fetch -> fetch(fetch); };
-        if (body == null) { return; }
-        out.writeInt(index); out.writeUTF("");
+        try {
+            byte[] body = switch (read) {
+                case Open open -> open(open);
+                case Fetch fetch -> fetch(fetch);
+            };
+            if (body == null) {
+                return;
+            }
+            out.writeInt(index);
+            out.writeUTF("");
             ShardGroupRpcCodec.write(out, body);
         } catch (ShardNotServedException moved) {
             // The request is repeated at the next owner.
             throw moved;
-        } catch (SynapException refused) { if (refused.code() == ErrorCode.HISTORY_UNAVAILABLE) { return; } out.writeInt(index); out.writeUTF(refused.code().name());
+        } catch (SynapException refused) {
+            if (refused.code() == ErrorCode.HISTORY_UNAVAILABLE) {
+                return;
+            }
+            out.writeInt(index);
+            out.writeUTF(refused.code().name());
             ShardGroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
         }
     }
@@ -212,9 +224,12 @@ public final class RemotePartitionReader {
 
     private void keep(Fetch read, HistoryLoad load) {
         loads.put(read, load);
-        var _ = load.ended().thenRunAsync(() -> {
-            loads.remove(read, load);
-            load.close();
-        }, CompletableFuture.delayedExecutor(LOAD_KEPT_MILLIS, TimeUnit.MILLISECONDS));
+        var _ = load.ended()
+                .thenRunAsync(
+                        () -> {
+                            loads.remove(read, load);
+                            load.close();
+                        },
+                        CompletableFuture.delayedExecutor(LOAD_KEPT_MILLIS, TimeUnit.MILLISECONDS));
     }
 }

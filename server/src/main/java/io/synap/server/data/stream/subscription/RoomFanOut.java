@@ -1,11 +1,11 @@
 package io.synap.server.data.stream.subscription;
 
-import io.synap.protocol.error.SynapException;
-import io.synap.server.core.node.HistoryMissException;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -151,8 +151,8 @@ final class RoomFanOut {
             }
             gone();
         } catch (HistoryMissException miss) {
- throw miss;
- } catch (ShardBusyException busy) {
+            throw miss;
+        } catch (ShardBusyException busy) {
             if (!awaitsScript) {
                 awaitsScript = true;
                 busy.whenFree(loop, this::afterScript);

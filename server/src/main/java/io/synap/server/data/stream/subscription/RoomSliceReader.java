@@ -60,7 +60,9 @@ final class RoomSliceReader {
             }
             trimmedTo = open.trimmedTo();
             long end = open.nextOffset();
-            long following = most == 0 ? from : commands.access().historyReader().readSlice(open, false, from, end - 1, most, SLICE_BYTES, batch);
+            long following = most == 0
+                    ? from
+                    : commands.access().historyReader().readSlice(open, false, from, end - 1, most, SLICE_BYTES, batch);
             more = following >= 0 && most > 0;
             next = more ? following : end;
             return true;

@@ -1,13 +1,12 @@
 package io.synap.server.data.stream.subscription;
 
-import java.util.concurrent.TimeUnit;
-import io.synap.server.core.node.HistoryMissException;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.presence.PresenceSubscription;
@@ -15,6 +14,7 @@ import io.synap.server.data.stream.RoomSubscriberCounts;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import io.synap.server.data.stream.event.RoomIdentity;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,7 +10,9 @@ import io.synap.replication.tiering.FileRunStore;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
@@ -35,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * A server whose history has no cache, so that each read of sealed events misses. The event with offset n of {@link #fill} has the id
  * n+1, and {@link #value}. JSON is written with ' for ".
  */
-public final class HistoryServer implements AutoCloseable {
+public final class UncachedHistoryServer implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int REPLY_MILLIS_MAX = 60_000;
 
@@ -45,7 +47,7 @@ public final class HistoryServer implements AutoCloseable {
     private final List<AutoCloseable> clients = new CopyOnWriteArrayList<>();
     private final RespClient redis;
 
-    HistoryServer(Path folder, String... settings) throws IOException {
+    UncachedHistoryServer(Path folder, String... settings) throws IOException {
         server = TestServer.start(Stream.concat(
                         Stream.of("persistence.dir=" + folder, "persistence.history.disk_reserve_bytes=1mb"),
                         Stream.of(settings))
@@ -157,8 +159,8 @@ public final class HistoryServer implements AutoCloseable {
     /** The events of {@link #fill} in a reply of the Redis protocol. */
     static List<Object> entries(int from, int to) {
         return IntStream.range(from, to)
-                .<Object>mapToObj(
-                        offset -> List.of(id(offset), List.of("data", value(offset), "correlation_id", "c" + offset % 100)))
+                .<Object>mapToObj(offset ->
+                        List.of(id(offset), List.of("data", value(offset), "correlation_id", "c" + offset % 100)))
                 .toList();
     }
 
@@ -169,6 +171,16 @@ public final class HistoryServer implements AutoCloseable {
                                 node.engine().shard(shard).streams().history().isSealDue())
                 && store(node).unwrittenBytes() == 0);
         assertThat(store(node).referenced()).isNotEmpty();
+    }
+
+    /** Erases the removed events from one run of the room's shard; false if none has any. */
+    boolean reseal(String room) {
+        ShardAccessor access = node().newAccess();
+        try {
+            return node().history().sealer().reseal(ShardGroupCluster.shardOf(room), Long.MAX_VALUE, access);
+        } finally {
+            access.endBatch();
+        }
     }
 
     /** The files that the state refers to. */

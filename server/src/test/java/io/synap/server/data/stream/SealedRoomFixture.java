@@ -1,0 +1,83 @@
+package io.synap.server.data.stream;
+
+import static io.synap.server.data.stream.UncachedHistoryServer.entries;
+import static io.synap.server.data.stream.UncachedHistoryServer.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.cluster.sharding.ShardGroupCluster;
+import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.RespClient;
+import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.transport.mcp.McpClient;
+import io.synap.server.transport.resp.RawRespConnection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that share a server, and begin with the sealed room r. */
+abstract class SealedRoomFixture {
+    static final int EVENTS = 700;
+    static UncachedHistoryServer server;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException {
+        server = new UncachedHistoryServer(folder);
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        server.close();
+    }
+
+    @BeforeEach
+    void fill() throws IOException {
+        server.call("FLUSHALL");
+        Eventually.until(() -> server.files().isEmpty());
+        server.node().history().readTimeout(60_000);
+        server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+        server.fill("r", EVENTS);
+    }
+
+    static String error(@Nullable Object reply) {
+        assertThat(reply).isInstanceOf(ErrorReply.class);
+        return ((ErrorReply) Objects.requireNonNull(reply)).message();
+    }
+
+    static long pending(String room) throws IOException {
+        return (Long) list(server.call("XPENDING " + room + " g")).getFirst();
+    }
+
+    static void assertEvents(JsonWebSocketClient socket, int from, int to) throws InterruptedException {
+        for (int offset = from; offset < to; offset++) {
+            assertThat(socket.next().path("data").asText()).isEqualTo(value(offset));
+        }
+    }
+
+    static List<?> list(@Nullable Object reply) {
+        return (List<?>) Objects.requireNonNull(reply);
+    }
+}

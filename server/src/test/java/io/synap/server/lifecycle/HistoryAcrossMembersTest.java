@@ -1,0 +1,74 @@
+package io.synap.server.lifecycle;
+
+import static io.synap.server.data.stream.UncachedHistoryServer.value;
+import static io.synap.server.lifecycle.InProcessCluster.succeeded;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.core.node.DataNode;
+import io.synap.server.data.stream.UncachedHistoryServer;
+import io.synap.server.process.RespClient;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("nightly")
+class HistoryAcrossMembersTest {
+    private static final int EVENTS = 700;
+
+    @Test
+    void followerServesItsOwnHistoryAndThatOfAnotherGroup(@TempDir Path folder) throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(folder);
+                InProcessServerFixture other = cluster.addGroupWith("orders/1")) {
+            String follower = cluster.followers().getFirst();
+            JsonWebSocketClient requests = cluster.socket(follower, "/ws");
+            succeeded(requests.ask("topic.create", "{'topic':'orders','num_partitions':2,'retention':{'memory_bytes':1}}"));
+            DataNode remote = TestServer.node(other.server());
+            fill(cluster.member(cluster.leader()), "orders/0");
+            fill(other, "orders/1");
+            UncachedHistoryServer.dropCache(cluster.node(follower));
+
+            JsonWebSocketClient events = cluster.socket(follower, "/ws");
+            int[] next = new int[2];
+            try (var stall = new UncachedHistoryServer.Stall(remote)) {
+                succeeded(events.ask("topic.subscribe", "{'topic':'orders','from':'first'}"));
+                stall.awaitLoad();
+                receive(events, next, EVENTS);
+                assertThat(next).containsExactly(EVENTS, 0);
+                JsonWebSocketClient tail = cluster.socket(follower, "/ws");
+                succeeded(tail.ask("topic.subscribe", "{'topic':'orders'}"));
+                try (RespClient writer = new RespClient(other.respPort())) {
+                    UncachedHistoryServer.append(writer, "orders/1", EVENTS, EVENTS + 1);
+                }
+                assertThat(tail.next().path("data").asText()).isEqualTo(value(EVENTS));
+            }
+            receive(events, next, EVENTS + 1);
+
+            for (String room : List.of("orders/0", "orders/1")) {
+                JsonNode event = requests.ask("stream.get", "{'room':'" + room + "','offset':5}");
+                assertThat(event.at("/payload/data").asText()).isEqualTo(value(5));
+            }
+            assertThat((List<?>) cluster.member(follower).redis("XRANGE", "orders/0", "-", "+")).hasSize(EVENTS);
+        }
+    }
+
+    private static void fill(InProcessServerFixture leader, String room) throws Exception {
+        DataNode node = TestServer.node(leader.server());
+        UncachedHistoryServer.dropCache(node);
+        try (RespClient writer = new RespClient(leader.respPort())) {
+            UncachedHistoryServer.append(writer, room, 0, EVENTS);
+        }
+        UncachedHistoryServer.awaitSealed(node);
+    }
+
+    private static void receive(JsonWebSocketClient events, int[] next, int count) throws InterruptedException {
+        for (int i = 0; i < count; i++) {
+            JsonNode event = events.next();
+            int partition = event.path("room").asText().endsWith("/0") ? 0 : 1;
+            assertThat(event.path("data").asText()).isEqualTo(value(next[partition]++));
+        }
+    }
+}
