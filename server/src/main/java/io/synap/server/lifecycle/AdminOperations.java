@@ -15,6 +15,7 @@ import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.IOException;
@@ -253,6 +254,7 @@ final class AdminOperations {
         facts.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
         facts.put("synap_history", persistence.history().id());
         facts.put("synap_log_fsyncs", persistence.log().syncs());
+        new HistoryMetrics(storage.node()).addInfo(facts);
         return facts;
     }
 

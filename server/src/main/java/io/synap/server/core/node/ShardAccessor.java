@@ -55,6 +55,7 @@ public final class ShardAccessor {
     private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
     private final ShardBatchWriter batches;
+    private final HistoryReader history;
     private final @Nullable WriteAheadLog log;
     private final WalSpaceGuard space;
     private @Nullable ShardTransaction spare;
@@ -106,12 +107,17 @@ public final class ShardAccessor {
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
+        this.history = new HistoryReader(this);
         this.batches = new ShardBatchWriter(node, this, admission, session);
         tick();
     }
 
     public ShardBatchWriter batches() {
         return batches;
+    }
+
+    public HistoryReader historyReader() {
+        return history;
     }
 
     public CrossShardKeyScanner keys() {
@@ -280,6 +286,7 @@ public final class ShardAccessor {
 
     /** A command begins, see {@link #refusalToRepeat}. */
     public void beginCommand() {
+        history.beginCommand();
         used = 0;
         event = null;
         hasChanged = false;
@@ -490,6 +497,10 @@ public final class ShardAccessor {
         return node.groups();
     }
 
+    public NodeHistory history() {
+        return node.history();
+    }
+
     /** Clients that wait for a queue or a room. */
     public BlockedClientRegistry waiters() {
         return node.waiters();
@@ -578,6 +589,7 @@ public final class ShardAccessor {
     public ShardTransaction pause() {
         ShardTransaction paused = transaction;
         paused.locks.pause();
+        paused.wasPaused = true;
         use(spare == null ? new ShardTransaction(node) : spare);
         spare = null;
         now = time.tick();
@@ -735,12 +747,8 @@ public final class ShardAccessor {
             node.ensureServing();
             if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
                 meetsRoom = true;
-            } else if (isInTransaction()) {
-                transaction.ensureCapacity(1, EncodedOperation.length(operation));
-                var _ = applyInTransaction(shard, operation, sink, false);
             } else {
-                notifications.apply(shard, operation, now, outcome, sink);
-                append(shard, operation);
+                apply(shard, operation, sink);
             }
         } catch (SynapException rejected) {
             throw rejected;
@@ -750,6 +758,26 @@ public final class ShardAccessor {
             shard.unlock();
         }
         return meetsRoom ? rooms.write(index, operation, sink, outcome) : outcome;
+    }
+
+    private void apply(Shard shard, long operation, OperationResultSink sink) {
+        if (deliversEvents(EncodedOperation.type(operation))) {
+            history.stage(shard, operation);
+        }
+        if (isInTransaction()) {
+            transaction.ensureCapacity(1, EncodedOperation.length(operation));
+            var _ = applyInTransaction(shard, operation, sink, false);
+        } else {
+            notifications.apply(shard, operation, now, outcome, sink);
+            append(shard, operation);
+        }
+    }
+
+    private static boolean deliversEvents(byte type) {
+        return type == OperationType.SHARED_READ
+                || type == OperationType.SHARED_REREAD
+                || type == OperationType.SHARED_CLAIM
+                || type == OperationType.SHARED_AUTO_CLAIM;
     }
 
     /**

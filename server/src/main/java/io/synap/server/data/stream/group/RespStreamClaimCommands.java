@@ -3,6 +3,7 @@ package io.synap.server.data.stream.group;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.SharedGroupDeliveryService;
 import io.synap.server.data.stream.SharedGroupDeliveryService.Claim;
 import io.synap.server.data.stream.SharedGroupDescriptors;
@@ -14,6 +15,7 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** XCLAIM and XAUTOCLAIM: moves pending events to another consumer. Confined to one event loop. */
 final class RespStreamClaimCommands {
@@ -48,20 +50,35 @@ final class RespStreamClaimCommands {
         }
         Claim options = options(call, end, idleMillis);
         RespReplyEncoder events = call.loop().newReply(call.reply().isResp3());
-        int claimed = 0;
+        int[] claimed = {0};
         try {
-            int from = 0;
-            do {
-                int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
-                claimed += claim(call, options, ids.subList(from, to), events);
-                from = to;
-            } while (from < ids.size());
-            call.reply().array(claimed);
+            deliveries.together(
+                    List.of(call.arguments().bytes(1)),
+                    () -> inParts(
+                            ids,
+                            part -> deliveries.claim(
+                                    call.nameAt(1),
+                                    call.argument(2),
+                                    call.argument(3),
+                                    options,
+                                    part,
+                                    ShardAccessor.noSink())),
+                    () -> inParts(ids, part -> claimed[0] += claim(call, options, part, events)));
+            call.reply().array(claimed[0]);
             call.reply().append(events);
         } catch (Throwable failed) {
             events.discard();
             throw failed;
         }
+    }
+
+    private static void inParts(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {
+        int from = 0;
+        do {
+            int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
+            operation.accept(ids.subList(from, to));
+            from = to;
+        } while (from < ids.size());
     }
 
     private static long idle(RespCommandContext call, String error) {

@@ -2,8 +2,10 @@ package io.synap.server.data.stream.subscription;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.node.BlockedClientRegistry;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -105,7 +107,12 @@ final class RoomFanOut {
     private void turn() {
         for (int slices = 0; !ended && slices < TURN_SLICES; slices++) {
             int most = caughtUp == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
-            if (!read(position, most)) {
+            try {
+                if (!read(position, most)) {
+                    return;
+                }
+            } catch (SynapException sealed) {
+                fallBehind();
                 return;
             }
             long awaited = reader.takeAwaited();
@@ -124,13 +131,27 @@ final class RoomFanOut {
         }
     }
 
-    /** Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false while a script holds the shard; all subscriptions are resumed after that. */
+    /** Events were sealed before the fan-out has read them. Each subscription waits for them itself, so that none at the end does. */
+    private void fallBehind() {
+        List<RoomSubscription> behind = List.copyOf(all.subList(0, caughtUp));
+        caughtUp = 0;
+        behind.forEach(RoomSubscription::resume);
+    }
+
+    /**
+     * Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false
+     * while a script holds the shard; all subscriptions are resumed after that.
+     *
+     * @throws SynapException as {@link io.synap.server.core.node.HistoryReader}
+     */
     boolean read(long from, int most) {
         try {
             if (reader.read(name, label, from, most)) {
                 return true;
             }
             gone();
+        } catch (HistoryMissException miss) {
+            throw miss;
         } catch (ShardBusyException busy) {
             if (!awaitsScript) {
                 awaitsScript = true;
