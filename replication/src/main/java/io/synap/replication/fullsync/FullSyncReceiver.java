@@ -70,6 +70,11 @@ public final class FullSyncReceiver implements Closeable {
         received += length;
     }
 
+    /** The size of the snapshot. */
+    public long expected() {
+        return snapshot.bytes();
+    }
+
     public long received() {
         return received;
     }

@@ -1,5 +1,6 @@
 package io.synap.replication.replica;
 
+import java.util.function.IntSupplier;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -11,6 +12,7 @@ import java.util.function.Supplier;
  * @param follows whether this server is a replica itself
  * @param path the servers from the first primary to this one, separated by spaces
  * @param clientPorts where clients reach this server
+ * @param level the feature level of the data
  * @param wake wakes the threads that serve replicas
  */
 public record PrimaryOptions(
@@ -19,4 +21,5 @@ public record PrimaryOptions(
         BooleanSupplier follows,
         Supplier<String> path,
         Supplier<ClientPorts> clientPorts,
+        IntSupplier level,
         Runnable wake) {}

@@ -5,8 +5,8 @@ package io.synap.replication.replica;
  *
  * @param address the address of its replication port
  * @param problem why the replica is not connected, or applies nothing; empty if there is no problem, or was none yet
- * @param copiedBytes how much of the snapshot has arrived
- * @param copyBytes the size of the snapshot; 0 if there is none
+ * @param copiedBytes how much of the history files and the snapshot has arrived
+ * @param copyBytes their size, which is an estimate while files arrive; 0 without a full sync
  * @param silentMillis the time since it was last heard; negative if it never was
  */
 public record PrimaryStatus(

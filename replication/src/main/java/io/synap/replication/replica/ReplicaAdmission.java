@@ -35,13 +35,12 @@ final class ReplicaAdmission {
 
     /** @param challenge the random bytes that the replica was sent */
     Decision decide(ReplicationMessage.Hello hello, byte[] challenge, ReplicationLink link) throws IOException {
-        if (!options.secret().proves(hello.proof(), "replica", challenge, hello.nonce())) {
-            if (options.secret().isToken()) {
-                // A member learns the token within seconds.
-                return new Refused(false, ReplicationSecret.REQUIRED);
-            }
-            return new Refused(
-                    true, "the secret differs from the primary's; both need the same replication.secret_file");
+        Refused refused = authenticate(hello.proof(), challenge, hello.nonce());
+        if (refused != null) {
+            return refused;
+        }
+        if (hello.asks() && options.level().getAsInt() > hello.levelMax()) {
+            return new Refused(true, levelTooHigh(options));
         }
         if (!NAME.matcher(hello.name()).matches()) {
             return new Refused(true, "its name must have 1 to 100 printable characters: replication.name");
@@ -51,6 +50,24 @@ final class ReplicaAdmission {
                     false, "another replica has the name " + hello.name() + "; replication.name sets one for each");
         }
         return compare(hello);
+    }
+
+    /** Why an earlier version gets no full sync, which it could not load. One that streams the log stops by itself at the level. */
+    static String levelTooHigh(PrimaryOptions options) {
+        return "the primary's data has feature level " + options.level().getAsInt()
+                + ", which the replica's version does not understand; install the primary's version there";
+    }
+
+    /** Null if the other server has proved that it knows the secret. */
+    @Nullable
+    Refused authenticate(byte[] proof, byte[] challenge, byte[] nonce) {
+        if (options.secret().proves(proof, "replica", challenge, nonce)) {
+            return null;
+        }
+        // A member learns the token within seconds.
+        return options.secret().isToken()
+                ? new Refused(false, ReplicationSecret.REQUIRED)
+                : new Refused(true, "the secret differs from the primary's; both need the same replication.secret_file");
     }
 
     private Decision compare(ReplicationMessage.Hello hello) throws IOException {

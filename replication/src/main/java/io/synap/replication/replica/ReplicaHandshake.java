@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
  * with {@link #respond}.
  */
 final class ReplicaHandshake {
-    private static final int NONCE_BYTES = 32;
+    static final int NONCE_BYTES = 32;
 
     private final ReplicationStorage source;
     private final ReplicaOptions options;
@@ -50,7 +50,8 @@ final class ReplicaHandshake {
                         .toArray(),
                 replaces,
                 options.clientPorts(),
-                asks);
+                asks,
+ options.levelMax());
     }
 
     /** The connection has ended, so that no proof of it is valid any more. */
@@ -58,11 +59,14 @@ final class ReplicaHandshake {
         nonce = new byte[0];
     }
 
+    /** @throws IOException if the server does not know the secret */
+    void checkProof(byte[] proof) throws IOException {
+        options.secret().checkPrimary(proof, nonce, challenge);
+    }
+
     /** @throws IOException if the server is not the right one to follow */
     void check(ReplicationMessage.Welcome accepted) throws IOException {
-        if (nonce.length == 0 || !options.secret().proves(accepted.proof(), "primary", nonce, challenge)) {
-            throw new IOException("it does not know the secret of replication.secret_file");
-        }
+        checkProof(accepted.proof());
         List<String> path = List.of(accepted.path().split(" ", -1));
         if (path.getLast().equals(options.self())) {
             throw new IOException("it is this server itself");

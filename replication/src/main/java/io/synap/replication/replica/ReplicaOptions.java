@@ -10,6 +10,7 @@ import java.util.random.RandomGenerator;
  * @param name names it in the primary's list
  * @param clientPorts where clients reach it
  * @param self a random number that no other server has
+ * @param levelMax the highest feature level that it understands
  * @param wake wakes the thread that runs the steps
  */
 public record ReplicaOptions(
@@ -18,6 +19,7 @@ public record ReplicaOptions(
         ClientPorts clientPorts,
         String self,
         ReplicaOfState following,
+        int levelMax,
         Clock clock,
         RandomGenerator random,
         Runnable wake) {}

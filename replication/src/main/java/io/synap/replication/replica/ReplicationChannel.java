@@ -1,5 +1,8 @@
 package io.synap.replication.replica;
 
+import io.synap.protocol.tiering.RunId;
+import java.util.List;
+import java.util.ArrayList;
 import io.synap.protocol.HashSlots;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
@@ -42,8 +45,11 @@ final class ReplicationChannel implements Closeable {
         return link;
     }
 
-    void send(ReplicationMessage message) {
-        send(encode(message));
+    /** Returns the size of the frame. */
+    int send(ReplicationMessage message) {
+        ByteBuffer frame = encode(message);
+        send(frame);
+        return frame.capacity();
     }
 
     /** Sends {@link ReplicationMessage.LogBytes}, which stand in the frame after {@link #HEADER_BYTES} of free room. It is not copied. */
@@ -95,7 +101,7 @@ final class ReplicationChannel implements Closeable {
                 byte[] manifest = text(ManifestFile.print(hello.manifest()));
                 ByteBuffer frame = begin(
                         2,
-                        26
+                        30
                                 + hello.nonce().length
                                 + hello.proof().length
                                 + name.length
@@ -103,7 +109,7 @@ final class ReplicationChannel implements Closeable {
                                 + 2 * VECTOR_BYTES);
                 put(put(put(put(frame, hello.nonce()), hello.proof()), name), manifest);
                 put(put(frame, hello.sequences()), hello.times()).put(flag(hello.replaces()));
-                yield put(frame, hello.clientPorts()).put(flag(hello.asks()));
+                yield put(frame, hello.clientPorts()).put(flag(hello.asks())).putInt(hello.levelMax());
             }
             case ReplicationMessage.Welcome welcome -> {
                 byte[] manifest = text(ManifestFile.print(welcome.manifest()));
@@ -129,6 +135,26 @@ final class ReplicationChannel implements Closeable {
             case ReplicationMessage.SyncWanted() -> begin(9, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
                 put(put(begin(8, 32), applied), synced);
+            case ReplicationMessage.RunMessage aboutRuns -> encodeRuns(aboutRuns);
+        };
+    }
+
+    private static ByteBuffer encodeRuns(ReplicationMessage.RunMessage message) {
+        return switch (message) {
+            case ReplicationMessage.RunHello(byte[] nonce, byte[] proof) ->
+                put(put(begin(10, 8 + nonce.length + proof.length), nonce), proof);
+            case ReplicationMessage.RunsOffered(byte[] proof) -> put(begin(11, 4 + proof.length), proof);
+            case ReplicationMessage.SnapshotWanted() -> begin(12, 0);
+            case ReplicationMessage.ListRuns() -> begin(13, 0);
+            case ReplicationMessage.FetchRun(RunId run) -> put(begin(14, RUN_ID_BYTES), run);
+            case ReplicationMessage.RunList(List<RunId> runs, boolean last) -> {
+                ByteBuffer frame = begin(15, runs.size() * RUN_ID_BYTES + 1);
+                runs.forEach(run -> put(frame, run));
+                yield frame.put(flag(last));
+            }
+            case ReplicationMessage.RunBytes(RunId run, long fileBytes, byte[] bytes) ->
+                put(begin(16, RUN_ID_BYTES + 8 + bytes.length), run).putLong(fileBytes).put(bytes);
+            case ReplicationMessage.RunUnavailable(RunId run) -> put(begin(17, RUN_ID_BYTES), run);
         };
     }
 
@@ -146,7 +172,8 @@ final class ReplicationChannel implements Closeable {
                         ofShards(frame),
                         frame.get() != 0,
                         ports(frame),
-                        frame.get() != 0);
+                        frame.get() != 0,
+                        frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.RUNS_LEVEL - 1);
             case 3 ->
                 new ReplicationMessage.Welcome(
                         bytes(frame),
@@ -164,11 +191,20 @@ final class ReplicationChannel implements Closeable {
             case 7 -> new ReplicationMessage.Sent(position(frame), frame.get() != 0, optional(frame));
             case 8 -> new ReplicationMessage.Acknowledged(position(frame), position(frame));
             case 9 -> new ReplicationMessage.SyncWanted();
+            case 10 -> new ReplicationMessage.RunHello(bytes(frame), bytes(frame));
+            case 11 -> new ReplicationMessage.RunsOffered(bytes(frame));
+            case 12 -> new ReplicationMessage.SnapshotWanted();
+            case 13 -> new ReplicationMessage.ListRuns();
+            case 14 -> new ReplicationMessage.FetchRun(run(frame));
+            case 15 -> new ReplicationMessage.RunList(runs(frame), frame.get() != 0);
+            case 16 -> new ReplicationMessage.RunBytes(run(frame), frame.getLong(), rest(frame));
+            case 17 -> new ReplicationMessage.RunUnavailable(run(frame));
             default -> throw new IllegalArgumentException("unknown type " + type);
         };
     }
 
     private static final int VECTOR_BYTES = 8 * HashSlots.SHARDS;
+    private static final int RUN_ID_BYTES = 16;
 
     private static ByteBuffer begin(int type, int bytes) {
         return ByteBuffer.allocate(HEADER_BYTES + bytes).put(8, (byte) type).position(HEADER_BYTES);
@@ -195,6 +231,10 @@ final class ReplicationChannel implements Closeable {
 
     private static ByteBuffer put(ByteBuffer frame, ClientPorts ports) {
         return frame.putInt(ports.http()).putInt(ports.resp());
+    }
+
+    private static ByteBuffer put(ByteBuffer frame, RunId run) {
+        return frame.putLong(run.high()).putLong(run.low());
     }
 
     private static byte flag(boolean value) {
@@ -242,6 +282,18 @@ final class ReplicationChannel implements Closeable {
     /** A last field, which servers below feature level 4 neither send nor read. */
     private static OptionalLong optional(ByteBuffer frame) {
         return frame.hasRemaining() ? OptionalLong.of(frame.getLong()) : OptionalLong.empty();
+    }
+
+    private static RunId run(ByteBuffer frame) {
+        return new RunId(frame.getLong(), frame.getLong());
+    }
+
+    private static List<RunId> runs(ByteBuffer frame) {
+        List<RunId> runs = new ArrayList<>();
+        while (frame.remaining() >= RUN_ID_BYTES) {
+            runs.add(run(frame));
+        }
+        return runs;
     }
 
     private static ClientPorts ports(ByteBuffer frame) {

@@ -1,5 +1,7 @@
 package io.synap.replication.replica;
 
+import io.synap.protocol.tiering.RunId;
+import java.util.List;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.StorageManifest;
@@ -19,6 +21,7 @@ sealed interface ReplicationMessage {
      * @param replaces whether it discards data that has nothing in common with the primary's
      * @param clientPorts where clients reach the replica
      * @param asks whether it only asks if it would be accepted
+     * @param levelMax the highest feature level that it understands
      */
     record Hello(
             byte[] nonce,
@@ -29,8 +32,12 @@ sealed interface ReplicationMessage {
             long[] times,
             boolean replaces,
             ClientPorts clientPorts,
-            boolean asks)
-            implements ReplicationMessage {}
+            boolean asks,
+            int levelMax)
+            implements ReplicationMessage {
+        /** The feature level from which servers send {@link #levelMax}, and the messages about runs. */
+        static final int RUNS_LEVEL = 7;
+    }
 
     /**
      * The primary accepts the replica.
@@ -76,4 +83,33 @@ sealed interface ReplicationMessage {
 
     /** The replica has applied, and stored durably, everything before these positions of the primary's log. */
     record Acknowledged(WalPosition applied, WalPosition synced) implements ReplicationMessage {}
+
+    /** The messages that transfer the files of runs. */
+    sealed interface RunMessage extends ReplicationMessage {}
+
+    /** In place of {@link Hello}: the server only fetches files. */
+    record RunHello(byte[] nonce, byte[] proof) implements RunMessage {}
+
+    /** Requests may follow. It answers {@link RunHello}, and begins a full sync. */
+    record RunsOffered(byte[] proof) implements RunMessage {}
+
+    /** The replica has the files, so the full sync continues with {@link Welcome}. After the snapshot it requests the remaining ones. */
+    record SnapshotWanted() implements RunMessage {}
+
+    sealed interface RunRequest extends RunMessage {}
+
+    /** Asks for the runs that a full sync needs. */
+    record ListRuns() implements RunRequest {}
+
+    record FetchRun(RunId run) implements RunRequest {}
+
+    sealed interface RunResponse extends RunMessage {}
+
+    record RunList(List<RunId> runs, boolean last) implements RunResponse {}
+
+    /** The next bytes of a file. */
+    record RunBytes(RunId run, long fileBytes, byte[] bytes) implements RunResponse {}
+
+    /** The file is missing or damaged. */
+    record RunUnavailable(RunId run) implements RunResponse {}
 }

@@ -40,7 +40,6 @@ public final class ReplicationReceiver implements Closeable {
     private static final int MESSAGES_PER_STEP = 64;
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long DISK_RESERVE_BYTES = 64 << 20;
     private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ReplicationStorage source;
@@ -56,6 +55,7 @@ public final class ReplicationReceiver implements Closeable {
 
     private ReplicaOfState following;
     private @Nullable ReplicationChannel channel;
+    private @Nullable RunReceiver runs;
     private @Nullable FullSyncReceiver copy;
     private ReplicationMessage.@Nullable Welcome welcome;
     /** The primary's state time on the local clock, as of the handshake. */
@@ -118,17 +118,9 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     private void show(PrimaryStatus.Stage stage, String problem) {
-        ReplicationMessage.Welcome from = welcome;
-        FullSyncReceiver incoming = copy;
-        status = new PrimaryStatus(
-                primary,
-                stage,
-                problem,
-                incoming == null ? 0 : incoming.received(),
-                incoming == null || from == null
-                        ? 0
-                        : from.manifest().snapshots().getFirst().bytes(),
-                -1);
+        long received = (runs == null ? 0 : runs.receivedBytes()) + (copy == null ? 0 : copy.received());
+        long expected = (runs == null ? 0 : runs.expectedBytes()) + (copy == null ? 0 : copy.expected());
+        status = new PrimaryStatus(primary, stage, problem, received, expected, -1);
     }
 
     /**
@@ -153,6 +145,9 @@ public final class ReplicationReceiver implements Closeable {
                 heardNanos = timing.nanos().getAsLong();
             }
             return receive(open);
+        } catch (RunReceiver.NoSpaceException full) {
+            disconnect(String.valueOf(full.getMessage()), REFUSED_NANOS);
+            return 0;
         } catch (IOException failed) {
             disconnect(String.valueOf(failed.getMessage()), RETRY_NANOS);
             return 0;
@@ -197,14 +192,11 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     private void endCopy() {
-        FullSyncReceiver open = copy;
-        copy = null;
-        if (open != null) {
-            try {
-                open.close();
-            } catch (IOException failed) {
-                LOG.debug("the file of an unfinished copy could not be closed", failed);
-            }
+        try (FullSyncReceiver _ = copy; RunReceiver _ = runs) {
+            copy = null;
+            runs = null;
+        } catch (IOException failed) {
+            LOG.debug("the file of an unfinished copy could not be closed", failed);
         }
     }
 
@@ -238,6 +230,13 @@ public final class ReplicationReceiver implements Closeable {
                 from.send(handshake.respond(challenge, following.replaces(), false));
                 handshakeDone = true;
             }
+            case ReplicationMessage.RunsOffered(byte[] proof) when runs == null && welcome == null -> {
+                handshake.checkProof(proof);
+                source.fullSyncHold().acquire();
+                runs = new RunReceiver(source, from);
+                runs.startRound();
+            }
+            case ReplicationMessage.RunResponse response when runs != null -> takeRuns(from, runs, response);
             case ReplicationMessage.Welcome accepted when welcome == null -> begin(accepted);
             case ReplicationMessage.Refusal(boolean lasting, String reason) ->
                 disconnect(reason, lasting ? REFUSED_NANOS : RETRY_NANOS);
@@ -252,6 +251,19 @@ public final class ReplicationReceiver implements Closeable {
         }
     }
 
+    /** Most files precede the snapshot, so that the primary need not keep its log while they are copied. */
+    private void takeRuns(ReplicationChannel from, RunReceiver receiver, ReplicationMessage.RunResponse response)
+            throws IOException {
+        receiver.take(response);
+        if (!receiver.isIdle()) {
+            show(PrimaryStatus.Stage.COPYING, "");
+        } else if (copy != null && welcome != null) {
+            completeCopy(copy, welcome);
+        } else if (!receiver.repeatRound()) {
+            from.send(new ReplicationMessage.SnapshotWanted());
+        }
+    }
+
     private void begin(ReplicationMessage.Welcome accepted) throws IOException {
         handshake.check(accepted);
         welcome = accepted;
@@ -262,12 +274,8 @@ public final class ReplicationReceiver implements Closeable {
         if (!accepted.manifest().snapshots().isEmpty()) {
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
             LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
-            if (source.files().freeBytes(source.directory()) < info.bytes() + DISK_RESERVE_BYTES) {
-                disconnect(
-                        "the disk has no space for a copy of " + info.bytes() + " bytes; free some there",
-                        REFUSED_NANOS);
-                return;
-            }
+            source.ensureSpace("a copy", info.bytes());
+            source.fullSyncHold().acquire();
             copy = new FullSyncReceiver(source.files(), source.directory(), info);
             node.copying();
             completeBefore = complete;
@@ -317,9 +325,18 @@ public final class ReplicationReceiver implements Closeable {
         }
         incoming.write(bytes, 0, bytes.length);
         show(PrimaryStatus.Stage.COPYING, "");
-        if (incoming.received() < from.manifest().snapshots().getFirst().bytes()) {
+        if (incoming.received() < incoming.expected()) {
             return;
         }
+        if (runs == null) {
+            // A primary of an earlier version has no history files.
+            completeCopy(incoming, from);
+        } else {
+            runs.startRound();
+        }
+    }
+
+    private void completeCopy(FullSyncReceiver incoming, ReplicationMessage.Welcome from) throws IOException {
         long givenUp = source.sequences().total() - from.common().total();
         if (givenUp > 0) {
             LOG.warn(
@@ -386,6 +403,9 @@ public final class ReplicationReceiver implements Closeable {
             keepCopied(source.sequences());
             complete = true;
             node.complete();
+        }
+        if (current) {
+            source.fullSyncHold().release();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.synap.replication.replica;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -50,6 +51,13 @@ public final class ReplicationSecret {
             return mac.doFinal(second);
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException("every Java platform has " + ALGORITHM, missing);
+        }
+    }
+
+    /** @throws IOException unless the other server has proved that it knows the secret, for the nonce of this one */
+    void checkPrimary(byte[] proof, byte[] nonce, byte[] challenge) throws IOException {
+        if (nonce.length == 0 || !proves(proof, "primary", nonce, challenge)) {
+            throw new IOException("it does not know the secret of replication.secret_file");
         }
     }
 

@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
  * <p>It reads the log from its files, so a slow replica costs no memory, and never delays a client.
  */
 public final class ReplicationSender implements Closeable {
+    /** A full sync whose snapshot is not chosen yet, so that it holds no log while the replica fetches history files. */
+    private record PendingFullSync(ReplicationMessage.Hello hello, ShardSequenceVector common, boolean fresh) {}
+
     static final int VERSION = 1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationSender.class);
@@ -54,6 +57,8 @@ public final class ReplicationSender implements Closeable {
     private final BandwidthLimiter limiter;
 
     private @Nullable ReplicaProgress replica;
+    private @Nullable PendingFullSync pending;
+    private @Nullable RunSender runs;
     private @Nullable SnapshotSender snapshot;
     private @Nullable WalTailer tailer;
     /** Whether the tailer is at a record that was not sent completely, and how much of it was. */
@@ -121,18 +126,17 @@ public final class ReplicationSender implements Closeable {
     public long step() throws IOException {
         for (ReplicationMessage next = channel.receive(); next != null && !over; next = channel.receive()) {
             heardNanos = timing.nanos().getAsLong();
-            switch (next) {
-                case ReplicationMessage.Hello hello -> handshake(hello);
-                case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
-                    confirm(applied, synced);
-                default -> throw new IOException("the replica has sent an unexpected message");
-            }
+            take(next);
         }
         if (over) {
             return 0;
         }
-        if (timing.nanos().getAsLong() - heardNanos > (replica == null ? HANDSHAKE_NANOS_MAX : SILENCE_NANOS_MAX)) {
+        if (timing.nanos().getAsLong() - heardNanos > (isAccepted() ? SILENCE_NANOS_MAX : HANDSHAKE_NANOS_MAX)) {
             throw new IOException("the replica does not answer");
+        }
+        if (runs != null && !runs.isIdle()) {
+            heartbeat();
+            return sendRuns(runs);
         }
         if (copySent) {
             return HEARTBEAT_NANOS;
@@ -151,6 +155,21 @@ public final class ReplicationSender implements Closeable {
             // The log after that full sync must not begin before the damage.
             source.log().requestSegment();
             throw damaged;
+        }
+    }
+
+    private boolean isAccepted() {
+        return replica != null || runs != null;
+    }
+
+    private void take(ReplicationMessage message) throws IOException {
+        switch (message) {
+            case ReplicationMessage.Hello hello when !isAccepted() -> handshake(hello);
+            case ReplicationMessage.RunHello hello when !isAccepted() -> handshake(hello);
+            case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> confirm(applied, synced);
+            case ReplicationMessage.RunRequest request when runs != null -> runs.add(request);
+            case ReplicationMessage.SnapshotWanted() when pending != null -> chooseSnapshot(pending);
+            default -> throw new IOException("the replica has sent an unexpected message");
         }
     }
 
@@ -175,10 +194,22 @@ public final class ReplicationSender implements Closeable {
         return OptionalLong.of(timing.offsetMillis().getAsLong());
     }
 
-    private void handshake(ReplicationMessage.Hello hello) throws IOException {
-        if (replica != null) {
-            throw new IOException("the replica has repeated its handshake");
+    private void handshake(ReplicationMessage.RunHello hello) {
+        ReplicaAdmission.Refused refused =
+                new ReplicaAdmission(source, replicas, options).authenticate(hello.proof(), nonce, hello.nonce());
+        if (refused == null) {
+            offerRuns(hello.nonce());
+        } else {
+            reject(refused.lasting(), refused.reason());
         }
+    }
+
+    private void offerRuns(byte[] replicaNonce) {
+        runs = new RunSender(source.runs());
+        channel.send(new ReplicationMessage.RunsOffered(options.secret().proof("primary", replicaNonce, nonce)));
+    }
+
+    private void handshake(ReplicationMessage.Hello hello) throws IOException {
         switch (new ReplicaAdmission(source, replicas, options).decide(hello, nonce, channel.link())) {
             case ReplicaAdmission.Refused(boolean lasting, String reason) -> reject(lasting, reason);
             case ReplicaAdmission.Accepted accepted -> accept(hello, accepted.common());
@@ -200,6 +231,10 @@ public final class ReplicationSender implements Closeable {
         boolean contained = common != null && common.equals(hello.sequences());
         boolean readable = !replicas.takeFullSyncRequest(hello.name());
         WalTailer from = contained && readable ? follow(hello.sequences()) : null;
+        if (from == null && options.level().getAsInt() > hello.levelMax()) {
+            reject(true, ReplicaAdmission.levelTooHigh(options));
+            return;
+        }
         ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
         // A replica that needs a full sync right after one can have found it damaged.
         boolean fresh = !readable || replicas.wasSentCopy(hello.name());
@@ -212,9 +247,11 @@ public final class ReplicationSender implements Closeable {
                 timing.stateMillis().getAsLong());
         replica = opened;
         replicas.opened(opened);
-        if (from == null) {
-            snapshot = new SnapshotSender(
-                    source, hello.name(), fresh, options.wake(), chosen -> welcome(hello, chosen, shared));
+        if (from == null && hello.levelMax() < ReplicationMessage.Hello.RUNS_LEVEL) {
+            chooseSnapshot(new PendingFullSync(hello, shared, fresh));
+        } else if (from == null) {
+            pending = new PendingFullSync(hello, shared, fresh);
+            offerRuns(hello.nonce());
         } else {
             source.log().holds().hold(hello.name(), from.start().segment());
             welcome(hello, null, shared);
@@ -223,6 +260,16 @@ public final class ReplicationSender implements Closeable {
             operationsBefore = hello.sequences().total();
             operationsSent = operationsBefore;
         }
+    }
+
+    private void chooseSnapshot(PendingFullSync sync) throws IOException {
+        pending = null;
+        snapshot = new SnapshotSender(source, sync.hello().name(), sync.fresh(), options.wake(), chosen -> {
+            if (runs != null) {
+                runs.holdSnapshotRuns();
+            }
+            welcome(sync.hello(), chosen, sync.common());
+        });
     }
 
     private @Nullable WalTailer follow(ShardSequenceVector sequences) {
@@ -266,6 +313,19 @@ public final class ReplicationSender implements Closeable {
             source.log().holds().hold(opened.name, now);
         }
         replicas.confirmed();
+    }
+
+    private long sendRuns(RunSender sender) throws IOException {
+        for (int i = 0; i < FRAMES_PER_STEP && !sender.isIdle(); i++) {
+            long pause = mayPause();
+            if (pause > 0) {
+                return pause;
+            }
+            count(channel.send(sender.next()));
+            // A server that only fetches files sends no heartbeats, but it has read what was sent before.
+            heardNanos = timing.nanos().getAsLong();
+        }
+        return 0;
     }
 
     private long sendSnapshot(SnapshotSender sender) throws IOException {
@@ -420,14 +480,10 @@ public final class ReplicationSender implements Closeable {
         if (opened != null) {
             opened.stage(ReplicaStatus.Stage.AWAY);
         }
-        if (snapshot != null) {
-            if (!copySent) {
+        try (RunSender _ = runs; SnapshotSender _ = snapshot; WalTailer _ = tailer) {
+            if ((pending != null || snapshot != null) && !copySent) {
                 replicas.copied(false);
             }
-            snapshot.close();
-        }
-        if (tailer != null) {
-            tailer.close();
         }
     }
 }

@@ -41,6 +41,8 @@ final class ReplicaPair implements AutoCloseable {
     ReplicaRegistry replicas;
     ReplicationReceiver follower;
     boolean replaces;
+    int level = 1;
+    int replicaLevelMax = ReplicationMessage.Hello.RUNS_LEVEL;
     FsyncPolicy replicaFsync = FsyncPolicy.EVERYSEC;
     String secret = "shared";
     /** How many bytes a second the replica is sent; 0 for no limit. */
@@ -107,6 +109,7 @@ final class ReplicaPair implements AutoCloseable {
                         new ClientPorts(3, 4),
                         Long.toString(random.nextLong()),
                         following,
+ replicaLevelMax,
                         Clock.systemUTC(),
                         random,
                         () -> {}),
@@ -132,6 +135,7 @@ final class ReplicaPair implements AutoCloseable {
                         () -> false,
                         () -> "primary",
                         () -> new ClientPorts(1, 2),
+ () -> level,
                         () -> {}),
                 timing,
                 ends[1],

@@ -127,6 +127,7 @@ public final class ClusterWiring {
                     copies,
                     restart);
             copy.start();
+            copies.startRepair(group, config.cluster().node());
             // It copies the data of a member that has a leader.
             telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
             ShardGroupRpcServer rpc = ShardGroupRpcServer.ofSpare(
@@ -161,6 +162,7 @@ public final class ClusterWiring {
                 config.cluster().autoRebalance()));
         maintainDiscovery(config, group, membership.groups(), features);
         membership.start();
+        copies.startRepair(group, config.cluster().node());
         telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;
     }

@@ -51,6 +51,7 @@ public final class MemberFullSync implements AutoCloseable {
     private int misses;
 
     private boolean hasLoggedStandby;
+    private boolean hasLoggedMissingFiles;
     private int fastPollsLeft;
 
     /**
@@ -104,7 +105,7 @@ public final class MemberFullSync implements AutoCloseable {
                 }
                 if (wanted != null && wanted.sequences().isWithin(source().sequences())) {
                     ClusterStatus status = view == null ? status() : view.status();
-                    if (status != null && canVote(status)) {
+                    if (status != null && canVote(status) && hasHistoryFiles()) {
                         join(Objects.requireNonNull(wanted.appliedIndex()), status);
                         return;
                     }
@@ -166,6 +167,16 @@ public final class MemberFullSync implements AutoCloseable {
             hasLoggedStandby = true;
         }
         return false;
+    }
+
+    /** A voter counts as a copy of all data. Its source may have lacked a file that another member has. */
+    private boolean hasHistoryFiles() {
+        boolean complete = replication.hasHistoryFiles();
+        if (!complete && !hasLoggedMissingFiles) {
+            LOG.info("this server does not vote before it has fetched its missing history files");
+            hasLoggedMissingFiles = true;
+        }
+        return complete;
     }
 
     /**

@@ -38,6 +38,16 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
                     "Operations that were sent to replicas, or applied from the primary.",
                     points -> points.add(replication.applied(), "operation", "apply", "status", "success"));
         }
+        RunRepair repair = replication.repair();
+        if (repair != null) {
+            families.counter(
+                    "history_repairs_total",
+                    "Missing or damaged history files that were fetched from another server, and failed attempts.",
+                    points -> {
+                        points.add(repair.repairedFiles(), "status", "success");
+                        points.add(repair.failedAttempts(), "status", "failed");
+                    });
+        }
         ReplicaRegistry replicas = replication.replicas();
         if (replicas != null) {
             collect(families, replicas);

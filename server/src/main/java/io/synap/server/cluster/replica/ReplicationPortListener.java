@@ -143,6 +143,7 @@ final class ReplicationPortListener {
                 () -> parts.node().role() != ReplicationRole.PRIMARY,
                 path,
                 parts.clientPorts(),
+ parts.node().featureLevel()::inUse,
                 wake);
     }
 

@@ -1,5 +1,8 @@
 package io.synap.server.cluster.replica;
 
+import java.util.Objects;
+import io.synap.replication.raft.RaftGroupClient;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.NodePersistence;
@@ -77,6 +80,7 @@ public final class ReplicationService implements ReplicationAdmin {
     private final ReplicationClocks timing;
     private final @Nullable ReplicaRegistry replicas;
     private final ReplicationPortListener listener;
+    private final @Nullable RunRepair repair;
 
     /** Changed under the lock of this object, which is held while links end; their threads read it. */
     private volatile @Nullable PrimaryLink primary;
@@ -94,12 +98,31 @@ public final class ReplicationService implements ReplicationAdmin {
         ReplicationStorage source = parts.stored().source();
         this.replicas = parts.stored().replicas();
         this.listener = new ReplicationPortListener(parts, source, replicas, timing, random, this::path);
+        this.repair = source == null ? null : new RunRepair(parts, source);
     }
 
     /** Opens the port for replicas, and connects to the primary. */
     public void start() throws IOException {
         listener.start();
         connect();
+        if (repair != null && !parts.isMember()) {
+            repair.start(new RunSources.Primary(parts.stored()));
+        }
+    }
+
+    /** Lets a member or a spare repair its history files from the other voters. */
+    public void startRepair(RaftGroupClient group, String member) {
+        Objects.requireNonNull(repair).start(new RunSources.Members(group, member));
+    }
+
+    /** Whether this server has all history files, except those that no running source has either. */
+    public boolean hasHistoryFiles() {
+        return repair == null || repair.hasAllObtainable();
+    }
+
+    /** Null without persistence. */
+    @Nullable RunRepair repair() {
+        return repair;
     }
 
     private void connect() {
@@ -134,6 +157,7 @@ public final class ReplicationService implements ReplicationAdmin {
                 parts.clientPorts().get(),
                 self,
                 following,
+ FeatureLevel.MAX,
                 node.clock(),
                 random,
                 wake);
@@ -357,6 +381,9 @@ public final class ReplicationService implements ReplicationAdmin {
         PrimaryLink link = primary;
         if (link != null) {
             link.close();
+        }
+        if (repair != null) {
+            repair.close();
         }
     }
 
