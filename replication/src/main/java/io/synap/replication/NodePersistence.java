@@ -2,7 +2,9 @@ package io.synap.replication;
 
 import io.synap.protocol.state.StateMachine;
 import io.synap.replication.files.FileStore;
+import io.synap.replication.fullsync.FullSyncHold;
 import io.synap.replication.fullsync.FullSyncReceiver;
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistory;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.history.ShardSequenceVector;
@@ -41,6 +43,7 @@ public final class NodePersistence implements AutoCloseable {
     private final ManifestStore manifest;
     private final OperationLog log;
     private final FileRunStore runs;
+    private final FullSyncHold fullSyncHold;
     private final Snapshotter snapshots;
 
     private NodePersistence(
@@ -63,6 +66,10 @@ public final class NodePersistence implements AutoCloseable {
         this.lock = lock;
         this.log = log;
         this.runs = runs;
+        this.fullSyncHold = new FullSyncHold(runs);
+        if (ReplicaOfState.hasFollowed(files, directory)) {
+            fullSyncHold.acquire();
+        }
         this.recovery = outcome.report();
         this.manifest = new ManifestStore(files, directory, outcome.manifest());
         // The start of the log is durable now, so from here on a missing log is an error.
@@ -179,7 +186,8 @@ public final class NodePersistence implements AutoCloseable {
 
     /** The data as replication uses it. */
     public ReplicationStorage source(long hashSeed) {
-        return new ReplicationStorage(directory, files, machine, log, snapshots, runs, manifest, hashSeed);
+        return new ReplicationStorage(
+                directory, files, machine, log, snapshots, runs, fullSyncHold, manifest, hashSeed);
     }
 
     /**
@@ -198,6 +206,7 @@ public final class NodePersistence implements AutoCloseable {
                         clock.millis()))
                 .history();
         ReplicationHistoryFork.skipSequences(machine, log);
+        fullSyncHold.release();
         return started;
     }
 

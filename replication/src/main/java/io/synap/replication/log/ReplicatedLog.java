@@ -42,7 +42,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Executes operations of another member here; it also appends them, by {@link #appendReplayed}. */
     @FunctionalInterface
     public interface Replayer {
-        void replay(WalRecordBuilder record);
+        void replay(WalRecordBuilder record) throws IOException;
     }
 
     /** An entry that was proposed, and the log position after its last complete record. */

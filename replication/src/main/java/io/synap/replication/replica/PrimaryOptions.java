@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
-import java.util.function.IntSupplier;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 

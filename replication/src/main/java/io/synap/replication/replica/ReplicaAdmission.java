@@ -67,7 +67,8 @@ final class ReplicaAdmission {
         // A member learns the token within seconds.
         return options.secret().isToken()
                 ? new Refused(false, ReplicationSecret.REQUIRED)
-                : new Refused(true, "the secret differs from the primary's; both need the same replication.secret_file");
+                : new Refused(
+                        true, "the secret differs from the primary's; both need the same replication.secret_file");
     }
 
     private Decision compare(ReplicationMessage.Hello hello) throws IOException {

@@ -51,7 +51,7 @@ final class ReplicaHandshake {
                 replaces,
                 options.clientPorts(),
                 asks,
- options.levelMax());
+                options.levelMax());
     }
 
     /** The connection has ended, so that no proof of it is valid any more. */

@@ -1,9 +1,7 @@
 package io.synap.replication.replica;
 
-import io.synap.protocol.tiering.RunId;
-import java.util.List;
-import java.util.ArrayList;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.ManifestFile;
@@ -12,7 +10,9 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -153,7 +153,9 @@ final class ReplicationChannel implements Closeable {
                 yield frame.put(flag(last));
             }
             case ReplicationMessage.RunBytes(RunId run, long fileBytes, byte[] bytes) ->
-                put(begin(16, RUN_ID_BYTES + 8 + bytes.length), run).putLong(fileBytes).put(bytes);
+                put(begin(16, RUN_ID_BYTES + 8 + bytes.length), run)
+                        .putLong(fileBytes)
+                        .put(bytes);
             case ReplicationMessage.RunUnavailable(RunId run) -> put(begin(17, RUN_ID_BYTES), run);
         };
     }

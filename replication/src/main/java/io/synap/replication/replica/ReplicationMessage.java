@@ -1,10 +1,10 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.tiering.RunId;
-import java.util.List;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.StorageManifest;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** The messages of the replication protocol, in this order. */

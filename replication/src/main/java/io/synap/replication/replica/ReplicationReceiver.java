@@ -61,7 +61,7 @@ public final class ReplicationReceiver implements Closeable {
     /** The primary's state time on the local clock, as of the handshake. */
     private PersistedClock time = PersistedClock.NONE;
 
-    /** Whether the record was read, but not applied, because the log has no capacity. */
+    /** Whether the record was read, but not applied, because the log or the unwritten history is at its limit. */
     private boolean blocked;
 
     /** Whether the primary knows this server, so that it expects to hear from it. */
@@ -192,7 +192,8 @@ public final class ReplicationReceiver implements Closeable {
     }
 
     private void endCopy() {
-        try (FullSyncReceiver _ = copy; RunReceiver _ = runs) {
+        try (FullSyncReceiver _ = copy;
+                RunReceiver _ = runs) {
             copy = null;
             runs = null;
         } catch (IOException failed) {
@@ -230,7 +231,8 @@ public final class ReplicationReceiver implements Closeable {
                 from.send(handshake.respond(challenge, following.replaces(), false));
                 handshakeDone = true;
             }
-            case ReplicationMessage.RunsOffered(byte[] proof) when runs == null && welcome == null -> {
+            case ReplicationMessage.RunsOffered(byte[] proof)
+            when runs == null && welcome == null -> {
                 handshake.checkProof(proof);
                 source.fullSyncHold().acquire();
                 runs = new RunReceiver(source, from);
@@ -356,11 +358,12 @@ public final class ReplicationReceiver implements Closeable {
         reopen();
     }
 
-    /** Applies the records that have arrived; false if the log has no capacity for the next one. */
+    /** Applies the records that have arrived; false if there is no capacity for the next one. */
     private boolean applyRecords() throws IOException {
         while (blocked || records.next(record, source.machine()::sequence)) {
             boolean waited = blocked;
-            blocked = !source.log().hasCapacity(record.bytes());
+            blocked =
+                    !source.log().hasCapacity(record.bytes()) || !source.runs().hasReplayCapacity();
             if (blocked) {
                 awaitCapacity(waited);
                 return false;
@@ -377,10 +380,11 @@ public final class ReplicationReceiver implements Closeable {
         source.log().endBatch();
         if (!waited) {
             source.log().whenCapacity(options.wake());
+            source.runs().whenReplayCapacity(options.wake());
         }
         // The primary may be silent meanwhile, because nothing that it sends is read.
         heardNanos = timing.nanos().getAsLong();
-        if (source.log().capacity() != LogCapacity.ENOUGH) {
+        if (source.log().capacity() != LogCapacity.ENOUGH || !source.runs().hasDiskSpace()) {
             show(PrimaryStatus.Stage.STREAMING, "no space is left on the disk of this replica");
         }
     }

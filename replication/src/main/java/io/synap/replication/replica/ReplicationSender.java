@@ -480,7 +480,9 @@ public final class ReplicationSender implements Closeable {
         if (opened != null) {
             opened.stage(ReplicaStatus.Stage.AWAY);
         }
-        try (RunSender _ = runs; SnapshotSender _ = snapshot; WalTailer _ = tailer) {
+        try (RunSender _ = runs;
+                SnapshotSender _ = snapshot;
+                WalTailer _ = tailer) {
             if ((pending != null || snapshot != null) && !copySent) {
                 replicas.copied(false);
             }

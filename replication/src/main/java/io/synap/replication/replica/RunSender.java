@@ -88,7 +88,9 @@ final class RunSender implements Closeable {
         }
         long fileBytes = open.size();
         byte[] bytes = new byte[(int) Math.min(CHUNK_BYTES, fileBytes - sentBytes)];
-        open.read(sentBytes, bytes, 0, bytes.length);
+        if (open.read(sentBytes, bytes, 0, bytes.length) != bytes.length) {
+            throw new IOException(store.path(run) + " ends before its size");
+        }
         sentBytes += bytes.length;
         if (sentBytes == fileBytes) {
             requests.remove();

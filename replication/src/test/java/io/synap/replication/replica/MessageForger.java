@@ -58,6 +58,7 @@ final class MessageForger {
                 source.log(),
                 source.snapshots(),
                 source.runs(),
+                source.fullSyncHold(),
                 wrong,
                 source.hashSeed());
     }

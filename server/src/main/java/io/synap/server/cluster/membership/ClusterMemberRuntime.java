@@ -5,6 +5,7 @@ import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.ReplicatedLog;
+import io.synap.replication.log.WalRecordBuilder;
 import io.synap.replication.raft.AppliedIndex;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
@@ -15,6 +16,7 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.RoleListener;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.cluster.membership.LeadershipTransfer.Reason;
 import io.synap.server.cluster.membership.LeadershipTransfer.Request;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -81,6 +83,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private final Dependencies dependencies;
     private final DataNode node;
     private final ReplicatedLog log;
+    private final FileRunStore runs;
     private final LeaderTracker leadership;
     /** One thread, so that the changes of the role keep their order. */
     private final ExecutorService changes = Executors.newSingleThreadExecutor(
@@ -113,6 +116,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         this.dependencies = dependencies;
         this.node = dependencies.node();
         this.log = dependencies.log();
+        this.runs = source().runs();
         this.leadership = Objects.requireNonNull(node.leadership());
         this.divergenceDetector = new DivergenceDetector(
                 dependencies.group(), node, log, leadership, member -> change(() -> startFullSync(member, true)));
@@ -143,7 +147,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 MemberFullSync.promotion(dependencies.config(), source()),
                 source(),
                 log,
-                node::replay,
+                this::replay,
                 new RoleHandler(),
                 this::memberStatus);
         raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
@@ -157,6 +161,12 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 .start(() -> dependencies.group().checkCertificate(own));
         poller.start();
         Thread.ofVirtual().name("synap-leader-check").start(this::checkLeader);
+    }
+
+    /** Sealed events leave the data's memory at once, so a slow disk must slow the follower down. */
+    private void replay(WalRecordBuilder record) throws IOException {
+        runs.awaitReplayCapacity(() -> closing.getCount() == 0);
+        node.replay(record);
     }
 
     /** Ratis names each new leader, but does not report that the last one has become silent. */

@@ -143,7 +143,7 @@ final class ReplicationPortListener {
                 () -> parts.node().role() != ReplicationRole.PRIMARY,
                 path,
                 parts.clientPorts(),
- parts.node().featureLevel()::inUse,
+                parts.node().featureLevel()::inUse,
                 wake);
     }
 

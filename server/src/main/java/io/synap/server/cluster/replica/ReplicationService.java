@@ -1,14 +1,12 @@
 package io.synap.server.cluster.replica;
 
-import java.util.Objects;
-import io.synap.replication.raft.RaftGroupClient;
-import io.synap.server.core.node.FeatureLevel;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.history.ReplicationHistoryId;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.raft.RaftGroupClient;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.PrimaryHandshakeProbe;
 import io.synap.replication.replica.PrimaryStatus;
@@ -19,6 +17,7 @@ import io.synap.replication.replica.ReplicationSecret;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.server.config.ReplicationConfig;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.tls.PeerTls;
 import io.vertx.core.Future;
@@ -28,6 +27,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -121,7 +121,8 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     /** Null without persistence. */
-    @Nullable RunRepair repair() {
+    @Nullable
+    RunRepair repair() {
         return repair;
     }
 
@@ -157,7 +158,7 @@ public final class ReplicationService implements ReplicationAdmin {
                 parts.clientPorts().get(),
                 self,
                 following,
- FeatureLevel.MAX,
+                FeatureLevel.MAX,
                 node.clock(),
                 random,
                 wake);

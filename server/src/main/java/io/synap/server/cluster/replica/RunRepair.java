@@ -8,8 +8,6 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -124,7 +122,8 @@ final class RunRepair {
             return PAUSE_NANOS_MIN;
         }
         List<RunId> urgent = due.stream().filter(reads::containsKey).toList();
-        List<RunId> batch = (urgent.isEmpty() ? due : urgent).stream().limit(RUNS_PER_ATTEMPT).toList();
+        List<RunId> batch = (urgent.isEmpty() ? due : urgent)
+                .stream().limit(RUNS_PER_ATTEMPT).toList();
         Collections.rotate(names, -Math.max(0, names.indexOf(preferred)));
         Attempt attempt = attempt(from, names, batch);
         if (!closed) {
@@ -198,7 +197,8 @@ final class RunRepair {
             return;
         }
         Failures before = failures.get(run);
-        failures.put(run, new Failures(before == null ? 1 : before.count() + 1, System.nanoTime(), attempt.conclusive()));
+        failures.put(
+                run, new Failures(before == null ? 1 : before.count() + 1, System.nanoTime(), attempt.conclusive()));
         failed.increment();
         String problems = String.join("; ", attempt.problems());
         if (before == null) {
@@ -216,7 +216,8 @@ final class RunRepair {
     private void failRead(RunId run, String reason) {
         WaitingRead read = reads.remove(run);
         if (read != null) {
-            read.done.completeExceptionally(new IOException("the history file " + run + " cannot be repaired: " + reason));
+            read.done.completeExceptionally(
+                    new IOException("the history file " + run + " cannot be repaired: " + reason));
         }
     }
 

@@ -1,9 +1,9 @@
 package io.synap.server.cluster.replica;
 
+import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.MemberStatus;
 import io.synap.replication.raft.RaftGroupClient;
-import io.synap.replication.fullsync.ReplicaOfState;
 import java.io.IOException;
 import java.util.List;
 
