@@ -8,6 +8,7 @@ import io.synap.server.core.metrics.MetricSourceRegistry;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.SessionMetrics;
 import io.synap.server.core.socket.VertxInternals;
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.data.feed.ChangeFeed;
 import io.synap.server.data.feed.ChangeFeedMetrics;
 import io.synap.server.data.kv.KeyspaceMetrics;
@@ -28,6 +29,7 @@ final class NodeMetricsWiring {
         telemetry.add(new ServerInfoMetrics(storage.node()));
         telemetry.add(new KeyspaceMetrics(storage.node(), expiry));
         telemetry.add(new PersistenceMetrics(storage.persistence()));
+        telemetry.add(new HistoryMetrics(storage.node()));
         telemetry.add(new QueueMetrics(storage.node(), commandMetrics.names(ResourceMetricFamily.QUEUE)));
         telemetry.add(new EventLoopLagMetrics(VertxInternals.eventLoops(vertx)));
         telemetry.add(new ChangeFeedMetrics(changes));
