@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaPair implements AutoCloseable {
     static final Path REPLICA = Path.of("/replica");
     private static final long STEP_NANOS = 2_000_000;
-    private static final ReplicaOfState FOLLOWING =
+    static final ReplicaOfState FOLLOWING =
             new ReplicaOfState("primary:15600", "primary:15600", false, ShardSequenceVector.ZERO);
 
     final SimulatedFileStore primaryFiles = new SimulatedFileStore();
@@ -40,6 +40,11 @@ final class ReplicaPair implements AutoCloseable {
     TestNode replica;
     ReplicaRegistry replicas;
     ReplicationReceiver follower;
+    private final boolean stepped;
+
+    /** Whether the steps of a stepped pair include the primary's snapshots. */
+    boolean takesSnapshots = true;
+
     boolean replaces;
     int level = 1;
     int replicaLevelMax = ReplicationMessage.Hello.RUNS_LEVEL;
@@ -59,6 +64,12 @@ final class ReplicaPair implements AutoCloseable {
     private List<ReplicationMessage> greeting = List.of();
 
     ReplicaPair(long seed) throws IOException {
+        this(seed, false);
+    }
+
+    /** @param stepped whether logs, snapshots and history files have no threads either */
+    ReplicaPair(long seed, boolean stepped) throws IOException {
+        this.stepped = stepped;
         random = new Random(seed);
         openPrimary(primaryFiles);
         replica = open();
@@ -66,7 +77,7 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     void openPrimary(SimulatedFileStore files) throws IOException {
-        primary = new TestNode(TestNode.DIRECTORY, files, TestNode.options(FsyncPolicy.EVERYSEC), random.nextLong());
+        primary = new TestNode(TestNode.DIRECTORY, files, options(FsyncPolicy.EVERYSEC, false), random.nextLong());
         replicas = new ReplicaRegistry(source(primary, 1), timing);
     }
 
@@ -86,12 +97,13 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     private TestNode open() throws IOException {
-        PersistenceOptions options = TestNode.options(replicaFsync);
-        return new TestNode(
-                REPLICA,
-                replicaFiles,
-                new PersistenceOptions(options.log(), options.snapshots(), 1, true),
-                random.nextLong());
+        return new TestNode(REPLICA, replicaFiles, options(replicaFsync, true), random.nextLong());
+    }
+
+    private PersistenceOptions options(FsyncPolicy fsync, boolean follows) {
+        PersistenceOptions usual = TestNode.options(fsync);
+        return new PersistenceOptions(
+                stepped ? usual.log().inSteps() : usual.log(), usual.snapshots(), follows ? 1 : 2, follows);
     }
 
     private ReplicationReceiver follow() throws IOException {
@@ -118,7 +130,7 @@ final class ReplicaPair implements AutoCloseable {
                 false);
     }
 
-    private ReplicationLink connect() {
+    ReplicationLink connect() {
         MemoryLink[] ends = MemoryLink.pair("replica", "primary");
         if (!greeting.isEmpty()) {
             greeting.forEach(new ReplicationChannel(ends[1])::send);
@@ -153,23 +165,36 @@ final class ReplicaPair implements AutoCloseable {
 
     void step() {
         long wait = follower.step();
-        ReplicationSender open = feed;
-        if (open == null) {
+        if (feed == null) {
             // The replica waits before it connects again.
             pass(wait);
-        } else {
-            try {
-                wait = Math.min(wait, open.step());
-                if (open.isOver()) {
-                    open.close();
-                    feed = null;
-                }
-            } catch (IOException ended) {
+        }
+        wait = Math.min(wait, stepSender());
+        pass(STEP_NANOS);
+        if (!stepped) {
+            LockSupport.parkNanos(Math.min(wait, 100_000));
+            return;
+        }
+        primary.log().step();
+        replica.log().step();
+        if (takesSnapshots) {
+            primary.persistence().snapshots().step();
+        }
+    }
+
+    /** Returns the delay until its next step. */
+    long stepSender() {
+        ReplicationSender open = feed;
+        long wait = Long.MAX_VALUE;
+        try {
+            wait = open == null ? wait : open.step();
+            if (open != null && open.isOver()) {
                 cut();
             }
+        } catch (IOException ended) {
+            cut();
         }
-        pass(STEP_NANOS);
-        LockSupport.parkNanos(Math.min(wait, 100_000));
+        return wait;
     }
 
     void pass(long elapsedNanos) {
@@ -201,6 +226,17 @@ final class ReplicaPair implements AutoCloseable {
     void reopenReplica() throws IOException {
         follower.close();
         replica.close();
+        shown = false;
+        replica = open();
+        follower = follow();
+    }
+
+    void reopenReplicaAfterPowerCut() throws IOException {
+        cut();
+        replicaFiles.cutPower();
+        follower.close();
+        replica.abandon();
+        replicaFiles.restorePower(random);
         shown = false;
         replica = open();
         follower = follow();

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A primary, two replicas and their clients in one thread with virtual time, while disks, processes, clocks and the network
@@ -43,6 +44,7 @@ final class ReplicationSimulation implements AutoCloseable {
     final SimulatedNetwork network;
     private final Random random;
     private final RandomWorkload workload;
+    private final @Nullable HistoryWorkload history;
     private final List<SimulatedServer> servers = new ArrayList<>();
     private final Map<Moment, Long> digests = new HashMap<>();
     private final Map<SimulatedServer, long[]> checked = new HashMap<>();
@@ -59,8 +61,10 @@ final class ReplicationSimulation implements AutoCloseable {
     int operations;
     int faults;
 
-    ReplicationSimulation(long seed, PlantedBug bug) throws IOException {
+    /** @param seals whether a room keeps its history in files */
+    ReplicationSimulation(long seed, PlantedBug bug, boolean seals) throws IOException {
         this.random = new Random(seed);
+        this.history = seals ? new HistoryWorkload(random) : null;
         this.bug = bug;
         this.fsync = random.nextInt(3) == 0 ? FsyncPolicy.ALWAYS : FsyncPolicy.EVERYSEC;
         this.network = new SimulatedNetwork(random);
@@ -114,6 +118,9 @@ final class ReplicationSimulation implements AutoCloseable {
             repair();
         }
         checkConfirmed(leader);
+        if (history != null) {
+            HistoryWorkload.checkSameFiles(servers);
+        }
     }
 
     private void step() throws IOException {
@@ -142,6 +149,10 @@ final class ReplicationSimulation implements AutoCloseable {
             return;
         }
         operations++;
+        if (history != null && random.nextBoolean()) {
+            var _ = server.write(history.next(server));
+            return;
+        }
         SimulatedServer.Written written = random.nextInt(20) == 0
                 ? server.write(workload.set(0), workload.set(1))
                 : server.write(workload.next(server.now()));
@@ -292,6 +303,7 @@ final class ReplicationSimulation implements AutoCloseable {
         for (SimulatedServer each : servers) {
             if (each.isUp()) {
                 checkContent(each);
+                HistoryWorkload.checkComplete(each);
             }
         }
         checkLag();

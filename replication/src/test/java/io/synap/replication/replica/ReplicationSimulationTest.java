@@ -13,11 +13,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicationSimulationTest {
     private static final int SEEDS = 15;
+    private static final int SEEDS_WITH_HISTORY = 4;
     private static final int SEEDS_FOR_A_BUG = 400;
 
     /** Returns what happened last. */
     private static List<String> run(long seed, PlantedBug bug) {
-        try (ReplicationSimulation simulation = new ReplicationSimulation(seed, bug)) {
+        return run(seed, bug, false);
+    }
+
+    private static List<String> run(long seed, PlantedBug bug, boolean seals) {
+        try (ReplicationSimulation simulation = new ReplicationSimulation(seed, bug, seals)) {
             simulation.run();
             return simulation.events();
         } catch (IOException failed) {
@@ -28,6 +33,11 @@ class ReplicationSimulationTest {
     @Test
     void replicasStayCopiesWhateverFails() {
         SeededTestRunner.run(SEEDS, seed -> run(seed, PlantedBug.NONE));
+    }
+
+    @Test
+    void everyCopyHasTheFilesOfItsSealedEvents() {
+        SeededTestRunner.run(SEEDS_WITH_HISTORY, seed -> run(seed, PlantedBug.NONE, true));
     }
 
     @ParameterizedTest

@@ -1,0 +1,307 @@
+package io.synap.replication.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
+import io.synap.replication.AwaitConditions;
+import io.synap.replication.TestNode;
+import io.synap.replication.tiering.FileRunStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The transfer of history files. The test adds runs to the primary's store itself, so nothing refers to them on the replica. */
+class HistoryFullSyncTest {
+    private static final int RUN_BYTES = 200 << 10;
+
+    private ReplicaPair pair;
+
+    @BeforeEach
+    void start() throws IOException {
+        open(1);
+    }
+
+    private void open(long seed) throws IOException {
+        pair = new ReplicaPair(seed, true);
+        write(1);
+    }
+
+    private void write(int keys) {
+        for (int i = 0; i < keys; i++) {
+            byte[] value = new byte[900];
+            pair.random.nextBytes(value);
+            pair.primary.set(1, "key" + i, value);
+            pair.primary.log().step();
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        pair.close();
+    }
+
+    private FileRunStore source() {
+        return pair.primary.persistence().runs();
+    }
+
+    private FileRunStore target() {
+        return pair.replica.persistence().runs();
+    }
+
+    /** Adds runs to the primary, and writes their files. */
+    private List<RunId> seal(int count) {
+        List<RunId> runs = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            runs.add(add(source()));
+        }
+        return runs;
+    }
+
+    private RunId add(FileRunStore store) {
+        RunId run = RunId.random(pair.random);
+        byte[] content = new byte[RUN_BYTES];
+        pair.random.nextBytes(content);
+        store.add(run, RUN_BYTES, address -> RawMemory.copy(content, 0, address, RUN_BYTES));
+        store.retain(run, RUN_BYTES);
+        assertThat(store.step()).isTrue();
+        return run;
+    }
+
+    /** Lets the node delete all files and log segments that nothing holds. */
+    private static void reclaim(TestNode node) {
+        for (int i = 0; i < 2; i++) {
+            var taken = node.persistence().snapshots().snapshotNow();
+            node.persistence().snapshots().step();
+            assertThat(taken).isCompleted();
+        }
+        while (node.persistence().runs().step()) {
+            // Each step deletes a file.
+        }
+    }
+
+    private void awaitCopyWith(List<RunId> runs) {
+        pair.runUntil(() -> pair.shown && pair.isSame());
+        for (RunId run : runs) {
+            assertThat(target().isStored(run)).as("%s", run).isTrue();
+            assertThat(pair.replicaFiles.content(target().path(run)))
+                    .isEqualTo(pair.primaryFiles.content(source().path(run)));
+        }
+    }
+
+    /** Adds a run after the replica has fetched all others, and has asked for the snapshot. */
+    private RunId sealJustBeforeTheSnapshot() {
+        pair.takesSnapshots = false;
+        for (int i = 0; i < 20; i++) {
+            pair.step();
+        }
+        pair.takesSnapshots = true;
+        return add(source());
+    }
+
+    @Test
+    void copyingTheFilesMayOutlastTheKeptLog() {
+        List<RunId> runs = seal(8);
+        pair.primary.log().holds().limit(1);
+        pair.rate = 1 << 20;
+
+        for (int copied = 1; copied < runs.size() - 1; copied++) {
+            int wanted = copied;
+            pair.runUntil(() -> target().stored().size() >= wanted);
+            write(30);
+            reclaim(pair.primary);
+        }
+
+        awaitCopyWith(runs);
+        assertThat(pair.copies).isEqualTo(1);
+        assertThat(pair.replicas.failedFullSyncs()).isZero();
+    }
+
+    @Test
+    void filesThatAreSealedMeanwhilePrecedeTheSnapshotToo() {
+        List<RunId> runs = seal(6);
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> !target().stored().isEmpty());
+        PrimaryStatus status = pair.follower.status();
+        assertThat(status.stage()).isEqualTo(PrimaryStatus.Stage.COPYING);
+        assertThat(status.copyBytes()).isEqualTo(6 * source().fileBytes(runs.getFirst()));
+
+        runs.addAll(seal(2));
+        pair.runUntil(() -> pair.copies == 1);
+
+        assertThat(target().stored()).containsExactlyInAnyOrderElementsOf(runs);
+    }
+
+    @Test
+    void theFilesOfTheSnapshotAreHeldAndFollowIt() {
+        write(300);
+        RunId late = sealJustBeforeTheSnapshot();
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> pair.copies == 1);
+        assertThat(target().stored()).isEmpty();
+
+        source().release(late);
+        reclaim(pair.primary);
+
+        pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
+        assertThat(target().stored()).containsExactly(late);
+        pair.runUntil(() -> source().stored().isEmpty());
+    }
+
+    @Test
+    void aTransferResumesAfterACutAndARestart() throws IOException {
+        List<RunId> runs = seal(10);
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> target().stored().size() >= 3);
+        pair.cut();
+        reclaim(pair.replica);
+        pair.runUntil(() -> target().stored().size() >= 7);
+
+        pair.cut();
+        pair.follower.close();
+        // A server stores this at each start.
+        ReplicaPair.FOLLOWING.write(pair.replicaFiles, ReplicaPair.REPLICA);
+        pair.reopenReplica();
+        reclaim(pair.replica);
+
+        awaitCopyWith(runs);
+        assertThat(pair.replicas.sentBytes()).isLessThan((runs.size() + 2L) * RUN_BYTES);
+    }
+
+    @Test
+    void theFilesOfEarlierDataAreDeletedAfterTheFullSync() {
+        RunId earlier = add(target());
+        pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
+        reclaim(pair.replica);
+        assertThat(target().stored()).as("until it has caught up").containsExactly(earlier);
+
+        pair.runUntil(() -> pair.shown);
+        reclaim(pair.replica);
+
+        assertThat(target().stored()).isEmpty();
+    }
+
+    @Test
+    void filesThatThePrimaryHasLostOrDeletedDoNotPreventTheFullSync() throws IOException {
+        List<RunId> runs = seal(9);
+        pair.rate = 1 << 20;
+        pair.runUntil(() -> !target().stored().isEmpty());
+
+        pair.primaryFiles.delete(source().path(runs.removeLast()));
+        pair.primaryFiles.flip(source().path(runs.removeLast()), 8L * RUN_BYTES / 2);
+        source().release(runs.removeLast());
+        reclaim(pair.primary);
+
+        awaitCopyWith(runs);
+        assertThat(target().stored()).hasSameSizeAs(runs);
+        assertThat(source().unavailable()).hasSize(2);
+        assertThat(pair.replicas.failedFullSyncs()).isZero();
+    }
+
+    @Test
+    void aFileThatIsDamagedWhileItIsSentIsNotStored() throws IOException {
+        RunId run = seal(1).getFirst();
+        pair.rate = 100 << 10;
+        pair.runUntil(() -> pair.follower.status().copiedBytes() > 0);
+
+        pair.primaryFiles.flip(source().path(run), 8L * (RUN_BYTES - 1_000));
+
+        awaitCopyWith(List.of());
+        assertThat(pair.replicaFiles.list(target().path(run).getParent())).isEmpty();
+    }
+
+    @Test
+    void aFullDiskPausesTheTransfer() {
+        List<RunId> runs = seal(2);
+        pair.replicaFiles.fillUpAfter(1 << 20);
+
+        pair.runUntil(() -> pair.follower.status().problem().contains("the disk has no space for a history file"));
+
+        pair.replicaFiles.fillUpAfter(Long.MAX_VALUE);
+        awaitCopyWith(runs);
+    }
+
+    @Test
+    void aPowerCutAtAnyWriteLeavesTheEarlierDataOrACopyWithAllFiles() throws IOException {
+        boolean interrupted = true;
+        for (int writes = 0; interrupted; writes++) {
+            pair.close();
+            open(writes);
+            List<RunId> runs = seal(1);
+            pair.replicaFiles.cutPowerAfter(writes);
+            try {
+                runs.add(sealJustBeforeTheSnapshot());
+                pair.runUntil(() -> pair.shown || !pair.replicaFiles.hasPower());
+            } catch (AssertionError failed) {
+                assertThat(pair.replicaFiles.hasPower()).as("%s", failed).isFalse();
+            }
+            interrupted = !pair.replicaFiles.hasPower();
+
+            pair.reopenReplicaAfterPowerCut();
+
+            if (pair.replica.state().sequence(1) > 0) {
+                assertThat(target().stored()).as("after %d writes", writes).containsAll(runs);
+            }
+            awaitCopyWith(runs);
+        }
+    }
+
+    @Test
+    void anEarlierVersionGetsAFullSyncOnlyBelowTheLevelOfHistory() throws IOException {
+        pair.replicaLevelMax = 6;
+        pair.level = 7;
+        pair.reopenReplica();
+
+        pair.runUntil(() -> pair.follower.status().problem().contains("the primary's data has feature level 7"));
+        assertThat(pair.copies).isZero();
+
+        pair.level = 6;
+        awaitCopyWith(List.of());
+    }
+
+    @Test
+    void aFetchNeedsTheSecret() throws IOException {
+        List<RunId> runs = seal(1);
+        RunId unknown = RunId.random(pair.random);
+
+        assertThatThrownBy(() -> fetch("another", runs)).hasMessageContaining("the secret differs");
+        assertThat(target().stored()).isEmpty();
+
+        fetch(pair.secret, List.of(unknown, runs.getFirst()));
+        assertThat(target().stored()).isEqualTo(runs);
+        assertThat(pair.replicas.status()).as("it is no replica").isEmpty();
+    }
+
+    @Test
+    void aServerWithoutTheSecretCannotOfferFiles() {
+        pair.greetsWith(
+                new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
+                new ReplicationMessage.RunsOffered(new byte[32]));
+
+        pair.runUntil(() -> pair.follower.status().problem().contains("does not know the secret"));
+    }
+
+    private void fetch(String secret, List<RunId> runs) {
+        ReplicationLink link = pair.connect();
+        RunFetcher fetcher = new RunFetcher(pair.replica.persistence().source(1), new Random(1), System::nanoTime);
+        CompletableFuture<Void> done = CompletableFuture.runAsync(() -> {
+            try {
+                fetcher.fetch(link, new ReplicationSecret(secret), runs);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        });
+        AwaitConditions.awaitTrue(60, () -> {
+            var _ = pair.stepSender();
+            return done.isDone();
+        });
+        done.join();
+    }
+}

@@ -1,0 +1,112 @@
+package io.synap.replication.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.stream.ShardHistory;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.StreamOperation;
+import io.synap.protocol.operation.StreamOperation.EventId;
+import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.tiering.RunId;
+import io.synap.replication.tiering.FileRunStore;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/** Appends, seals, removes, reseals and trims the events of a room in a {@link ReplicationSimulation}. Confined to one thread. */
+final class HistoryWorkload {
+    private static final Bytes ROOM = Bytes.utf8("history");
+    private static final int EVENT_BYTES = 12_000;
+    private static final int EVENTS_KEPT_MIN = 30;
+
+    private final Random random;
+    private long events;
+
+    HistoryWorkload(Random random) {
+        this.random = random;
+    }
+
+    Operation next(SimulatedServer primary) {
+        int shard = HashSlots.shardOf(ROOM.toArray());
+        ShardHistory history = primary.engine().shard(shard).streams().history();
+        StreamRoom room = find(primary, shard);
+        Operation chosen = room == null ? null : change(history, room);
+        return chosen == null ? append() : chosen;
+    }
+
+    private static @Nullable StreamRoom find(SimulatedServer server, int shard) {
+        for (StreamRoom room : server.engine().shard(shard).streams().all()) {
+            if (Arrays.equals(room.name(), ROOM.toArray())) {
+                return room;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Operation change(ShardHistory history, StreamRoom room) {
+        return switch (random.nextInt(10)) {
+            case 0 ->
+                new StreamOperation.Configure(
+                        ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(null, null, null, null, 1L));
+            case 1, 2 -> history.nextSeal(room, 1, RunId.random(random));
+            case 3 -> history.nextReseal(room, Long.MAX_VALUE - 1, RunId.random(random));
+            case 4 ->
+                random.nextInt(3) == 0
+                        ? new StreamOperation.TrimRoom(
+                                ROOM, new Trim(Trim.By.LENGTH, false, EVENTS_KEPT_MIN + random.nextInt(80), 0, 0))
+                        : new StreamOperation.Remove(ROOM, List.of(id(Math.max(1, events - random.nextInt(80)))));
+            default -> null;
+        };
+    }
+
+    private Operation append() {
+        byte[] value = new byte[EVENT_BYTES];
+        random.nextBytes(value);
+        List<StreamOperation.Field> fields = List.of(new StreamOperation.Field(Bytes.utf8("data"), Bytes.of(value)));
+        return new StreamOperation.Append(
+                ROOM,
+                true,
+                Trim.NONE,
+                List.of(
+                        new StreamOperation.NewEvent(id(++events), fields),
+                        new StreamOperation.NewEvent(id(++events), fields)));
+    }
+
+    private static EventId id(long number) {
+        return new EventId(EventId.Kind.EXPLICIT, number, 0);
+    }
+
+    /** No file is damaged and none is repaired, so recovery and full sync alone must supply every run of the state. */
+    static void checkComplete(SimulatedServer server) {
+        assertThat(server.persistence().runs().unavailable())
+                .as("the missing history files of %s", server.name)
+                .isEmpty();
+    }
+
+    /** After two snapshots, servers with the same state have the same files, and no others. */
+    static void checkSameFiles(List<SimulatedServer> servers) {
+        SimulatedServer first = servers.getFirst();
+        for (SimulatedServer each : servers) {
+            FileRunStore store = each.persistence().runs();
+            for (int i = 0; i < 2; i++) {
+                var taken = each.persistence().snapshots().snapshotNow();
+                while (!taken.isDone() || store.step()) {
+                    each.persistence().snapshots().step();
+                }
+                assertThat(taken).isCompleted();
+            }
+            assertThat(store.stored())
+                    .as("the history files of %s", each.name)
+                    .containsExactlyInAnyOrderElementsOf(first.engine().runs().keySet());
+            for (RunId run : store.stored()) {
+                assertThat(Arrays.equals(each.files.content(store.path(run)), first.files.content(store.path(run))))
+                        .as("%s of %s", run, each.name)
+                        .isTrue();
+            }
+        }
+    }
+}
