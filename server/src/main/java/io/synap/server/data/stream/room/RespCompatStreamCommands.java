@@ -13,6 +13,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Mode;
 import io.synap.protocol.operation.StreamOperation.Settings;
+import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
 import io.synap.server.data.stream.StreamIdCodec;
@@ -127,7 +128,10 @@ final class RespCompatStreamCommands {
             }
             batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
-                var _ = room.read(from, room.nextOffset() - 1, most, READ_BYTES_MAX, batch);
+                long end = room.readOutlines(from, room.nextOffset() - 1, most, READ_BYTES_MAX, ShardAccessor.noSink());
+                reader.access()
+                        .historyReader()
+                        .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
             }
         } finally {
             reader.close();
