@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 final class HistoryReclaimPolicy {
     private static final long URGENT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** Keeps the snapshots of a large state below 50 MB a second on average. */
+    private static final long PAUSE_NANOS_PER_BYTE = 20;
     /** How long removed events stay on the disk. The manifest has the times, so restarts do not extend it. */
     private static final long AGE_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
@@ -19,12 +21,14 @@ final class HistoryReclaimPolicy {
     static boolean isDue(FileRunStore runs, List<SnapshotInfo> listed, long pauseNanos, long nowMillis) {
         boolean urgent = runs.isReclaimUrgent();
         long bytes = runs.reclaimableBytes();
-        if (bytes == 0 || pauseNanos < (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS)) {
+        long snapshotBytes = listed.isEmpty() ? 0 : listed.getFirst().bytes();
+        long pauseNanosMin = (urgent ? URGENT_PAUSE_NANOS : PAUSE_NANOS) + snapshotBytes * PAUSE_NANOS_PER_BYTE;
+        if (bytes == 0 || pauseNanos < pauseNanosMin) {
             return false;
         }
         return urgent
                 || listed.size() < 2
                 || Math.abs(nowMillis - listed.getLast().takenMillis()) >= AGE_MILLIS_MAX
-                || bytes >= Math.max(LARGE_BYTES, 2 * listed.getFirst().bytes());
+                || bytes >= Math.max(LARGE_BYTES, 2 * snapshotBytes);
     }
 }

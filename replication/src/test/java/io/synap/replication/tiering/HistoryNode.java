@@ -1,7 +1,5 @@
 package io.synap.replication.tiering;
 
-import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.EpochSequenceNumbers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.engine.EngineOptions;
@@ -11,8 +9,10 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;

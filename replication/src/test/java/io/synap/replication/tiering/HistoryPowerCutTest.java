@@ -3,7 +3,6 @@ package io.synap.replication.tiering;
 import static io.synap.replication.tiering.HistoryNode.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.SeededTestRunner;
 import io.synap.replication.doctor.DataDirectoryDoctor;
