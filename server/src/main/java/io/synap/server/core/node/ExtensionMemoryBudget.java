@@ -282,7 +282,8 @@ public final class ExtensionMemoryBudget {
             if (room.config().memoryBytes() > 0) {
                 // A trim would remove sealed events, which frees almost no memory.
                 NodeHistory history = access.history();
-                long sealed = history.canSeal() ? history.sealer().seal(SHARD, name, access) : 0;
+                access.ensureLogSpace();
+ long sealed = shard.isServed() && history.canSeal() ? history.sealer().seal(shard, room, 0, access) : 0;
                 victim.add(-sealed);
                 return sealed;
             }

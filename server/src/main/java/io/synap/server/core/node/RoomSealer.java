@@ -65,14 +65,6 @@ public final class RoomSealer {
         return 0;
     }
 
-    /** As {@link #sealAny}, for one room of database 0. */
-    long seal(int index, Bytes name, ShardAccessor access) {
-        return inShard(index, access, shard -> {
-            StreamRoom room = shard.streams().tables().of(0).find(name);
-            return room == null ? 0 : seal(shard, room, 0, access);
-        });
-    }
-
     private long sealLargest(int index, ToLongFunction<StreamRoom> keepBytes, ShardAccessor access) {
         Comparator<StreamRoom> byExcess =
                 Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
@@ -89,7 +81,8 @@ public final class RoomSealer {
         });
     }
 
-    private long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
+    /** Seals a run of a room whose shard the caller has locked. Returns its size; 0 if there is none. */
+    long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
         long before = room.sealedBytes();
         if (!execute(shard, room, shard.streams().history().nextSeal(room, keepBytes, RunId.random(names)), access)) {
             return 0;
@@ -140,8 +133,9 @@ public final class RoomSealer {
             long encoded = StreamOperationCodec.write(operation, writer);
             EncodedOperation.setDatabase(encoded, room.database());
             access.ensureLevel(encoded);
-            return access.writeTo(shard.index(), encoded, ShardAccessor.noSink())
-                    .applied();
+            long before = shard.sequence();
+            access.move(shard.index(), encoded);
+            return shard.sequence() != before;
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);

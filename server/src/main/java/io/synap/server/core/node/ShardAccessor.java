@@ -844,7 +844,7 @@ public final class ShardAccessor {
         admission.admitRemoval();
     }
 
-    /** Applies and logs an operation of a move. The shard is locked by this accessor. */
+    /** Applies and logs an operation of a move, or a seal. The shard is locked by this accessor. */
     public void move(int index, long operation) {
         node.ensureServing();
         Shard shard = node.shard(index);
