@@ -283,7 +283,8 @@ public final class ExtensionMemoryBudget {
                 // A trim would remove sealed events, which frees almost no memory.
                 NodeHistory history = access.history();
                 access.ensureLogSpace();
- long sealed = shard.isServed() && history.canSeal() ? history.sealer().seal(shard, room, 0, access) : 0;
+                long sealed =
+                        shard.isServed() && history.canSeal() ? history.sealer().seal(shard, room, 0, access) : 0;
                 victim.add(-sealed);
                 return sealed;
             }

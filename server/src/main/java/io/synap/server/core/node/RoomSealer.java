@@ -5,7 +5,6 @@ import io.synap.engine.ShardLock;
 import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.StreamOperation;
