@@ -214,7 +214,8 @@ class HistoryFullSyncTest {
         pair.primaryFiles.flip(source().path(run), 8L * (RUN_BYTES - 1_000));
 
         awaitCopyWith(List.of());
-        assertThat(pair.replicaFiles.list(target().path(run).getParent())).isEmpty();
+        assertThat(pair.replicaFiles.list(ReplicaPair.REPLICA.resolve("history")))
+                .isEmpty();
     }
 
     @Test

@@ -219,6 +219,15 @@ final class InProcessCluster implements AutoCloseable {
                 .header("Authorization", "Bearer " + key);
     }
 
+    String metrics(String name) {
+        HttpRequest request = to(name, "", KEY)
+                .uri(URI.create("http://" + member(name).httpAddress() + "/metrics"))
+                .build();
+        return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+                .join()
+                .body();
+    }
+
     /** Executes a command that must succeed, and returns its result. */
     JsonNode call(String name, String command, String payload) {
         String reply = request(name, "POST", "/command", "{'command':'" + command + "','payload':" + payload + "}")

@@ -42,7 +42,7 @@ final class ClusterHistoryRound implements AutoCloseable {
         this.members = members;
         this.registers = new RegisterWorkload(prefix);
         this.jobs = new QueueDeliveryWorkload(prefix);
-        this.events = new RoomOffsetWorkload(prefix);
+        this.events = new RoomOffsetWorkload(prefix, true);
         this.countdown = countdown;
     }
 
@@ -172,8 +172,14 @@ final class ClusterHistoryRound implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "%d operations on keys (%d HTTP reads at any member), %d on a queue, %d room events, %d deliveries"
-                .formatted(registers.size(), memberReads.get(), jobs.size(), events.size(), deliveries());
+        return "%d operations on keys (%d HTTP reads at any member), %d on a queue, %d room events, %d deliveries, %d history files"
+                .formatted(
+                        registers.size(),
+                        memberReads.get(),
+                        jobs.size(),
+                        events.size(),
+                        deliveries(),
+                        SealedRoom.files(members.data(0)).size());
     }
 
     @Override

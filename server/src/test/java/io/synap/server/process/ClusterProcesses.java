@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -381,6 +382,30 @@ final class ClusterProcesses implements AutoCloseable {
 
     int write(String key, String value) {
         return write(key, value, -1);
+    }
+
+    /** Writes until the leader has purged entries that a stopped member needs. */
+    void purgeRaftLog() {
+        String large = "x".repeat(2 << 20);
+        int leader = write("b", "0");
+        Path entries = data(leader).resolve("consensus");
+        // Each term starts a segment, so the stopped member can have all entries of the earlier segments.
+        long needed = segmentStarts(entries).max().orElseThrow();
+        Eventually.until(() -> {
+            for (int i = 0; i < 10; i++) {
+                write("large", large);
+            }
+            return segmentStarts(entries).min().orElseThrow() > needed;
+        });
+    }
+
+    /** The first index of each segment of a Raft log. */
+    private static LongStream segmentStarts(Path entries) {
+        return Stream.of(entries.toFile().listFiles())
+                .flatMap(group ->
+                        Stream.of(group.toPath().resolve("current").toFile().list()))
+                .filter(name -> name.startsWith("log_"))
+                .mapToLong(name -> Long.parseLong(name.replaceAll("^\\D+|-.*", "")));
     }
 
     void awaitOnAll(String key, String value) {

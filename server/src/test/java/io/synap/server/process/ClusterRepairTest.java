@@ -3,14 +3,11 @@ package io.synap.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.server.Eventually;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -145,17 +142,7 @@ class ClusterRepairTest {
 
     @Test
     void aMemberThatNeedsDeletedEntriesReturnsWhileClientsWrite() throws IOException {
-        String large = "x".repeat(2 << 20);
-        int leader = members.write("b", "0");
-        Path entries = members.data(leader).resolve("consensus");
-        // Each term starts a segment, so the stopped member can have all entries of the earlier segments.
-        long needed = segmentStarts(entries).max().orElseThrow();
-        Eventually.until(() -> {
-            for (int i = 0; i < 10; i++) {
-                members.write("large", large);
-            }
-            return segmentStarts(entries).min().orElseThrow() > needed;
-        });
+        members.purgeRaftLog();
 
         try (LeaderWriter writer = new LeaderWriter(members, "number")) {
             members.start(AWAY);
@@ -165,14 +152,5 @@ class ClusterRepairTest {
 
         assertThat(members.get(AWAY).log()).containsOnlyOnce("too far behind");
         assertTakesPart();
-    }
-
-    /** The first index of each segment of a Raft log. */
-    private static LongStream segmentStarts(Path entries) {
-        return Stream.of(entries.toFile().listFiles())
-                .flatMap(group ->
-                        Stream.of(group.toPath().resolve("current").toFile().list()))
-                .filter(name -> name.startsWith("log_"))
-                .mapToLong(name -> Long.parseLong(name.replaceAll("^\\D+|-.*", "")));
     }
 }

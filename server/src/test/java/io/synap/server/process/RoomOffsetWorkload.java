@@ -17,7 +17,9 @@ final class RoomOffsetWorkload implements ClusterWorkload {
     static final String FIRST = "\"e1\"";
 
     private static final int PAGE = 100;
+    private static final String PADDING = ".".repeat(2_000);
 
+    private final boolean seals;
     private final String room;
     private final AtomicInteger events = new AtomicInteger();
     // Guarded by this.
@@ -25,22 +27,33 @@ final class RoomOffsetWorkload implements ClusterWorkload {
     private final List<String> wrong = new ArrayList<>();
 
     RoomOffsetWorkload(String prefix) {
+        this(prefix, false);
+    }
+
+    /** @param seals whether the room seals its events, which are then large enough to fill files */
+    RoomOffsetWorkload(String prefix, boolean seals) {
+        this.seals = seals;
         room = prefix + "events";
     }
 
     void create(ClusterProcesses members, int leader) {
-        members.create(leader, "SCREATE", room);
+        if (seals) {
+            members.create(leader, "SCREATE", room, "MEMORYBYTES", "1");
+        } else {
+            members.create(leader, "SCREATE", room);
+        }
     }
 
     boolean use(RespClient leader, Random random) throws IOException {
         if (random.nextInt(4) == 0) {
-            return read(leader, Math.max(0, size() - random.nextInt(PAGE))) >= 0;
+            int distance = random.nextInt(seals && random.nextBoolean() ? size() + 1 : PAGE);
+            return read(leader, Math.max(0, size() - distance)) >= 0;
         }
         return publish(leader);
     }
 
     boolean publish(RespClient leader) throws IOException {
-        String event = "\"e" + events.incrementAndGet() + '"';
+        String event = "\"e" + events.incrementAndGet() + (seals ? PADDING : "") + '"';
         if (leader.call("SPUBLISH", room, "e", event) instanceof Long offset) {
             see(offset, event);
             return true;
