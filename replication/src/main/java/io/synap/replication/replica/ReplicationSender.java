@@ -341,15 +341,15 @@ public final class ReplicationSender implements Closeable {
             if (bytes == null) {
                 return HEARTBEAT_NANOS;
             }
-            if (bytes.length == 0) {
+            channel.send(new ReplicationMessage.SnapshotBytes(bytes));
+            count(bytes.length);
+            if (sender.isComplete()) {
                 // The replica ends the link when it has everything. Ended here, it could lose what it has not read yet.
                 copySent = true;
                 Objects.requireNonNull(replica).copySent();
                 replicas.copied(true);
                 return HEARTBEAT_NANOS;
             }
-            channel.send(new ReplicationMessage.SnapshotBytes(bytes));
-            count(bytes.length);
         }
         return 0;
     }

@@ -24,8 +24,6 @@ final class SnapshotSender implements Closeable {
     /** A shorter log after the snapshot is no reason for a fresh one. */
     private static final long SHORT_LOG_BYTES = 64 << 20;
 
-    private static final byte[] END = new byte[0];
-
     private final ReplicationStorage source;
     private final String replica;
     private final Runnable wake;
@@ -92,7 +90,12 @@ final class SnapshotSender implements Closeable {
         return opened != null && !source.log().oldest().isWithin(opened.sequences());
     }
 
-    /** The next bytes; none at the end, and null while the snapshot is being taken. */
+    /** Whether {@link #next} has returned the last bytes. */
+    boolean isComplete() {
+        return file != null && sent == bytes;
+    }
+
+    /** The next bytes; null while the snapshot is being taken. */
     byte @Nullable [] next() throws IOException {
         FileHandle open = file;
         if (open == null) {
@@ -106,9 +109,6 @@ final class SnapshotSender implements Closeable {
                 }
             }
             return null;
-        }
-        if (sent == bytes) {
-            return END;
         }
         int length = (int) open.read(sent, buffer.address(), Math.min(CHUNK_BYTES, bytes - sent));
         if (length <= 0) {

@@ -237,12 +237,8 @@ class HistoryFullSyncTest {
             open(writes);
             List<RunId> runs = seal(1);
             pair.replicaFiles.cutPowerAfter(writes);
-            try {
-                runs.add(sealJustBeforeTheSnapshot());
-                pair.runUntil(() -> pair.shown || !pair.replicaFiles.hasPower());
-            } catch (AssertionError failed) {
-                assertThat(pair.replicaFiles.hasPower()).as("%s", failed).isFalse();
-            }
+            runs.add(sealJustBeforeTheSnapshot());
+            pair.runUntil(() -> pair.shown || !pair.replicaFiles.hasPower());
             interrupted = !pair.replicaFiles.hasPower();
 
             pair.reopenReplicaAfterPowerCut();
@@ -252,6 +248,22 @@ class HistoryFullSyncTest {
             }
             awaitCopyWith(runs);
         }
+    }
+
+    @Test
+    void aReplicaAppliesNothingWhileTooMuchIsUnwritten() {
+        awaitCopyWith(List.of());
+        int bytes = (int) FileRunStore.UNWRITTEN_BYTES_MAX;
+        target().add(RunId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
+
+        write(2);
+        for (int i = 0; i < 100; i++) {
+            pair.step();
+        }
+        assertThat(pair.isSame()).isFalse();
+
+        assertThat(target().step()).isTrue();
+        pair.runUntil(pair::isSame);
     }
 
     @Test

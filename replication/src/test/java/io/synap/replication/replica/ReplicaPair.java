@@ -278,6 +278,8 @@ final class ReplicaPair implements AutoCloseable {
 
         @Override
         public void reopen() {
+            // The simulated disk can lose both names of a renamed file, which no installation of a copy survives.
+            replicaFiles.cutPowerAfter(Long.MAX_VALUE);
             try {
                 reopenReplica();
             } catch (IOException failed) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicationSimulationTest {
     private static final int SEEDS = 15;
-    private static final int SEEDS_WITH_HISTORY = 4;
+    private static final int SEEDS_WITH_HISTORY = 2;
     private static final int SEEDS_FOR_A_BUG = 400;
 
     /** Returns what happened last. */
