@@ -15,6 +15,7 @@ import io.synap.server.core.durability.PersistenceMetrics;
 import io.synap.server.core.node.ExpirySweeper;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.tiering.HistoryMetrics;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.data.completion.CompletionEventPublisher;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -134,9 +136,12 @@ final class AdminOperations {
     /** The message about a backup. A member without a leader does not learn which of its last entries are committed. */
     String describe(BackupReport report) {
         LeaderTracker cluster = storage.node().leadership();
+        String message = report.warnings().stream()
+                .map(each -> "\n" + BackupReport.WARNING + each)
+                .collect(Collectors.joining("", report.describe(), ""));
         return cluster == null || storage.node().role() == ReplicationRole.PRIMARY || cluster.hasLeaderContact()
-                ? report.describe()
-                : report.describe() + "\n" + BackupReport.WARNING
+                ? message
+                : message + "\n" + BackupReport.WARNING
                         + "this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
                         + " its folder";
     }
@@ -252,6 +257,7 @@ final class AdminOperations {
         facts.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
         facts.put("synap_history", persistence.history().id());
         facts.put("synap_log_fsyncs", persistence.log().syncs());
+        new HistoryMetrics(storage.node()).addInfo(facts);
         return facts;
     }
 

@@ -4,8 +4,10 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.retry.ErrorTextTruncator;
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
@@ -17,6 +19,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.value.NativeByteString;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -26,6 +29,7 @@ import java.util.function.LongConsumer;
  * {@link SharedGroupService}.
  *
  * <p>Sinks receive each delivery as {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
+ * Reads and claims of sealed events can fail as {@link io.synap.server.core.node.HistoryReader}.
  */
 public final class SharedGroupDeliveryService {
     /**
@@ -50,11 +54,57 @@ public final class SharedGroupDeliveryService {
     private final ShardAccessor access;
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
+    private final NativeByteString roomName = new NativeByteString();
     private OperationResultSink settled = ShardAccessor.noSink();
+
+    /** Whether reads and claims only note their sealed events. */
+    private boolean isPlanning;
 
     SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
         this.access = access;
         this.limits = limits;
+    }
+
+    /**
+     * Executes several reads or claims. If one of their rooms has history, that is one transaction, which waits for all sealed events
+     * before its first change.
+     *
+     * @param plan makes the same calls as the work; they change nothing, and have no outcome
+     */
+    public void together(List<byte[]> rooms, Runnable plan, Runnable work) {
+        if (rooms.stream().noneMatch(this::hasHistory)) {
+            work.run();
+            return;
+        }
+        access.begin(
+                rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
+        try {
+            access.historyReader().together(() -> plan(plan), work);
+        } finally {
+            access.commit();
+        }
+    }
+
+    private boolean hasHistory(byte[] name) {
+        try {
+            StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
+            RoomConsumerGroups groups = room == null ? null : room.groups();
+            // The room can be sealed before the next operation, and dead letters can refer to runs.
+            return room != null
+                    && groups != null
+                    && (room.config().memoryBytes() > 0 || room.sealedLength() > 0 || groups.keepsEvents());
+        } finally {
+            access.close();
+        }
+    }
+
+    private void plan(Runnable calls) {
+        isPlanning = true;
+        try {
+            calls.run();
+        } finally {
+            isPlanning = false;
+        }
     }
 
     /** Tells a listener for each acknowledged event how long ago it was delivered, in milliseconds. */
@@ -93,7 +143,7 @@ public final class SharedGroupDeliveryService {
         writer.putBytes(consumer.address(), consumer.length());
         SharedGroupOperationCodec.writeRead(
                 writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
-        return access.write(writer.end(), sink);
+        return execute(writer.end(), sink);
     }
 
     /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */
@@ -250,6 +300,14 @@ public final class SharedGroupDeliveryService {
     }
 
     private OperationOutcome execute(SharedGroupOperation operation, OperationResultSink sink) {
-        return access.write(SharedGroupOperationCodec.write(operation, writer), sink);
+        return execute(SharedGroupOperationCodec.write(operation, writer), sink);
+    }
+
+    private OperationOutcome execute(long operation, OperationResultSink sink) {
+        if (!isPlanning) {
+            return access.write(operation, sink);
+        }
+        access.historyReader().plan(operation);
+        return new OperationOutcome();
     }
 }

@@ -23,6 +23,7 @@ import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.dispatch.CommandLimits;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.WalFullException;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -326,6 +327,8 @@ final class TransactionHandlers {
             }
             planned.command().handler().handle(step);
             step.ensureCapacity(0);
+        } catch (HistoryMissException miss) {
+            throw miss;
         } catch (SynapException wrong) {
 
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
