@@ -151,7 +151,7 @@ public enum ErrorCode {
     TOO_MANY_REQUESTS(Kind.UNAVAILABLE, 429, "RATELIMITED", "too many requests; retry later"),
     OVERLOADED(Kind.UNAVAILABLE, 503, "BUSY", "the server has reached a limit; retry later"),
     HISTORY_UNAVAILABLE(
-            Kind.UNAVAILABLE, 503, "TRYAGAIN", "sealed events were not read from disk in time; retry later"),
+            Kind.UNAVAILABLE, 503, "HISTORYUNAVAILABLE", "sealed events were not read from disk in time; retry later"),
     STARTING(Kind.UNAVAILABLE, 503, "LOADING", "Synap is loading the dataset in memory"),
     SHUTTING_DOWN(Kind.UNAVAILABLE, 503, "ERR", "the server is shutting down"),
     READ_ONLY(Kind.UNAVAILABLE, 503, "READONLY", "You can't write against a read only replica."),

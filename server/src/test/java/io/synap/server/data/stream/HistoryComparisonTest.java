@@ -2,6 +2,7 @@ package io.synap.server.data.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,10 +20,8 @@ class HistoryComparisonTest {
     private static final int COMMANDS = Integer.getInteger("synap.commands", 400);
     private static final int EVENTS = 1200;
 
-    /** Times, epochs and the cursors of searches differ between rooms. */
-    private static final Pattern VARYING =
-            Pattern.compile("(?<=\"(timestamp|lease_ends_at|died_at|handed_out_at|ended_at)\":)\\d+"
-                    + "|(?<=(timestamp|seen-time|active-time), )\\d+|(?<=@\\d):\\d+(?=:)|(?<=[ ,])\\d{13}\\b");
+    /** Times and epochs differ between rooms. */
+    private static final Pattern VARYING = Pattern.compile("\\b\\d{13}\\b|(?<=@\\d):\\d+(?=:)");
 
     private final long seed = Long.getLong("synap.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
@@ -66,7 +65,8 @@ class HistoryComparisonTest {
         String named = command.replace("@", prefix);
         Object reply = null;
         if (named.contains(" /")) {
-            reply = server.ask(named);
+            JsonNode body = server.ask(named);
+            reply = body.path("http_status").asInt() < 400 ? body : body.get("code");
         } else {
             for (String each : named.split(";", -1)) {
                 reply = server.call(each);

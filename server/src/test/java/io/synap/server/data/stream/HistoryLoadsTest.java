@@ -170,7 +170,9 @@ class HistoryLoadsTest extends SealedRoomFixture {
         try (var _ = server.stall()) {
             subscriber.ask("stream.subscribe", "{'room':'r','from':'first'}");
             for (String read : List.of("XRANGE r - +", "XRANGE r - + COUNT 1", "XREADGROUP GROUP g c STREAMS r >")) {
-                assertThat(error(server.call(read))).startsWith("TRYAGAIN ").contains("read_timeout_ms");
+                assertThat(error(server.call(read)))
+                        .startsWith("HISTORYUNAVAILABLE ")
+                        .contains("read_timeout_ms");
             }
             JsonNode page = server.ask("GET /streams/r/events");
             assertThat(page.path("http_status").asInt()).isEqualTo(503);
@@ -185,7 +187,9 @@ class HistoryLoadsTest extends SealedRoomFixture {
     void damagedFileIsAnErrorThatNamesIt() throws Exception {
         for (Path file : server.files()) {
             byte[] content = Files.readAllBytes(file);
-            content[content.length / 2] ^= 1;
+            for (int at = content.length / 8; at < content.length / 8 * 7; at += 100) {
+                content[at] ^= 1;
+            }
             Files.write(file, content);
         }
         assertUnreadable();

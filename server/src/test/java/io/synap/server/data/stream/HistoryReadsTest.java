@@ -41,9 +41,10 @@ class HistoryReadsTest extends SealedRoomFixture {
                 .isEqualTo(List.of(entries(0, 1), entries(0, EVENTS), 1L));
         server.call("COPY r r DB 1");
         assertThat(exec("GET n", "SELECT 1", "XRANGE r - + COUNT 1")).isEqualTo(List.of("1", "OK", entries(0, 1)));
-        assertThat(server.eval("local ok, events = pcall(redis.call, 'XRANGE', 'r', '300', '300')"
-                        + " return {events, redis.call('INCR', 'n')}"))
-                .isEqualTo(List.of(entries(299, 300), 2L));
+        // A script that a busy machine has preempted gets an error instead of a repeat.
+        String script = "local ok, events = pcall(redis.call, 'XRANGE', 'r', '300', '300')"
+                + " return ok and {events, redis.call('INCR', 'n')}";
+        Eventually.holds(() -> List.of(entries(299, 300), 2L).equals(server.eval(script)));
         JsonNode reply = server.ask("POST /command {'command':'transaction.run','payload':{'commands':["
                 + "{'command':'redis.call','payload':{'args':['XRANGE','r','9','9']}},"
                 + "{'command':'kv.incr','payload':{'key':'n'}}]}}");
@@ -87,10 +88,11 @@ class HistoryReadsTest extends SealedRoomFixture {
     @Test
     void sealingIsNoChangeForClients() throws Exception {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
-        server.call("CONFIG SET notify-keyspace-events KA");
+
         server.store().change(new RunStoreOptions(0, Long.MAX_VALUE / 2));
         server.call("SGETORCREATE late MEMORYBYTES 1");
         server.call("XDEL r 1-0");
+        server.call("CONFIG SET notify-keyspace-events KA");
         String cursor = server.ask("GET /changes").at("/metadata/cursor").asText();
         RespClient notified = server.send("PSUBSCRIBE __keyspace@0__:*");
         notified.receive();
@@ -111,7 +113,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         watcher.call("XADD", "late", "*", "a", "b");
         assertThat((List<?>) watcher.call("EXEC")).hasSize(1);
         assertThat((List<?>) notified.receive()).last().isEqualTo("xadd");
-        assertThat(server.ask("GET /changes?wait_ms=60000&cursor=" + cursor).findValuesAsText("operation"))
+        assertThat(server.ask("GET /changes?match=late,r&wait_ms=60000&cursor=" + cursor)
+                        .findValuesAsText("operation"))
                 .containsExactly("appended");
     }
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UncachedHistoryServer implements AutoCloseable {
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final int REPLY_MILLIS_MAX = 60_000;
+    private static final int REPLY_MILLIS_MAX = 30_000;
 
     final SynapServer server;
     private final HttpClient http =
