@@ -169,3 +169,19 @@ test('a topic gets an exclusive group, whose offsets are reset', async ({ page }
   await shows(table(page, 'Members'), /ledger-1 ?0, 1, 2/);
   await expect.poll(() => run('group.stats', { group: 'ledger' })).toMatchObject({ lag: 0, partition_count: 3 });
 });
+
+test('a room gets history, and shows memory and disk apart', async ({ page }) => {
+  const room = 'archive';
+  await run('stream.create', { room });
+  for (let batch = 0; batch < 8; batch++) {
+    await run('stream.mpublish', { room, events: Array(100).fill({ event: 'stored', data: 'x'.repeat(1000) }) });
+  }
+
+  await page.goto(`/#/rooms?name=${room}`);
+  await act(page, 'Settings', 'Save', { 'In memory (bytes)': '102400' });
+  await shows(page.getByRole('main'), /In memory.*seals above 100.*On disk ?[1-9]/);
+  await checkView(page);
+
+  await act(page, 'Settings', 'Save', { 'In memory (bytes)': '' });
+  await shows(page.getByRole('main'), /sealing is off.*On disk ?[1-9]/);
+});

@@ -310,6 +310,7 @@ final class FastPath {
         long body = EncodedOperation.putPrefix(operation, OperationType.SET, 0, keyLength, valueLength, 0, 0);
         RawMemory.copy(key, body, keyLength);
         RawMemory.copy(value, body + keyLength, valueLength);
+        access.beginCommand();
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         ErrorCode error = outcome.rejection();
         if (error == null) {
@@ -340,6 +341,7 @@ final class FastPath {
                 || (!appendsToAll && !rights.allow(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
             return NOT_FAST;
         }
+        access.beginCommand();
         rooms.beginAppend(room, roomLength, false).beginEvent();
         at += AUTOMATIC_ID_BYTES;
         for (int i = 0; i < fields; i++) {

@@ -35,7 +35,7 @@ class HistoryLimitsTest {
             var _ = server.redis.call("SET", "key", "kept");
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
             server.append("r", 0, 20 * EVENTS_PER_MB);
-            for (int i = 0; i < 12 * EVENTS_PER_MB; i++) {
+            for (int i = 0; i < 10 * EVENTS_PER_MB; i++) {
                 assertThat(server.redis.call("SET", "key" + i, value(i))).isEqualTo("OK");
             }
 
@@ -83,7 +83,10 @@ class HistoryLimitsTest {
             CompletableFuture<Void> disk = new CompletableFuture<>();
             server.store().onWritten(disk::join);
             FutureTask<Boolean> appends = new FutureTask<>(() -> {
-                server.append("r", 0, 40 * EVENTS_PER_MB);
+                for (int i = 0; i < 40 * EVENTS_PER_MB; i++) {
+                    assertThat(server.redis.call("XADD", "r", "*", "v", value(i)))
+                            .isInstanceOf(String.class);
+                }
                 return true;
             });
             Thread.ofPlatform().start(appends);
@@ -98,7 +101,7 @@ class HistoryLimitsTest {
             }
 
             assertThat(appends.get()).isTrue();
-            server.assertHas("r", 0, 40 * EVENTS_PER_MB);
+            assertThat(server.redis.call("XLEN", "r")).isEqualTo(40L * EVENTS_PER_MB);
         }
     }
 

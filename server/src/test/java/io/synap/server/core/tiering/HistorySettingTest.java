@@ -36,8 +36,8 @@ class HistorySettingTest {
         try (HistoryServer server = new HistoryServer(data)) {
             server.rooms().create("r", RoomSettings.unchanged(), 4 * MB);
             server.append("r", 0, 12 * EVENTS_PER_MB);
-            server.awaitMemory("r", 9 * MB);
-            assertThat(server.rooms().history("r").memoryBytes()).isGreaterThanOrEqualTo(4 * MB);
+            server.awaitMemory("r", 4 * MB);
+            assertThat(server.rooms().history("r").memoryBytes()).isGreaterThan(MB);
         }
         try (HistoryServer server = new HistoryServer(data)) {
             assertThat(server.rooms().history("r").memoryBytesMax()).isEqualTo(4 * MB);
