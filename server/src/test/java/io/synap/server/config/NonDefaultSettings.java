@@ -81,7 +81,7 @@ final class NonDefaultSettings {
         others.put("persistence.snapshot.bytes_per_second_max", "10mb");
         others.put("persistence.history.cache_bytes", "8mb");
         others.put("persistence.history.disk_reserve_bytes", "2gb");
-        others.put("persistence.history.read_timeout_ms", "500");
+        others.put("persistence.history.read_timeout_millis", "500");
         others.put("limits.value_bytes_max", "1000000");
         others.put("limits.transaction_bytes_max", "2mb");
 

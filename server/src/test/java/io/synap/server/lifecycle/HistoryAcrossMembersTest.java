@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import java.io.IOException;
 import static io.synap.server.data.stream.UncachedHistoryServer.value;
 import static io.synap.server.lifecycle.InProcessCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,7 +42,7 @@ class HistoryAcrossMembersTest {
                 assertThat(next).containsExactly(EVENTS, 0);
                 JsonWebSocketClient tail = cluster.socket(follower, "/ws");
                 succeeded(tail.ask("topic.subscribe", "{'topic':'orders'}"));
-                try (RespClient writer = new RespClient(other.respPort())) {
+                try (RespClient writer = connect(other)) {
                     UncachedHistoryServer.append(writer, "orders/1", EVENTS, EVENTS + 1);
                 }
                 assertThat(tail.next().path("data").asText()).isEqualTo(value(EVENTS));
@@ -52,15 +53,19 @@ class HistoryAcrossMembersTest {
                 JsonNode event = requests.ask("stream.get", "{'room':'" + room + "','offset':5}");
                 assertThat(event.at("/payload/data").asText()).isEqualTo(value(5));
             }
-            assertThat((List<?>) cluster.member(follower).redis("XRANGE", "orders/0", "-", "+"))
-                    .hasSize(EVENTS);
+            try (RespClient reader = connect(cluster.member(follower))) { assertThat((List<?>) reader.call("XRANGE", "orders/0", "-", "+")).hasSize(EVENTS); }
         }
     }
 
-    private static void fill(InProcessServerFixture leader, String room) throws Exception {
+    private static RespClient connect(InProcessServerFixture member) throws IOException {
+ RespClient client = new RespClient(member.respPort());
+ assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+ return client; }
+
+ private static void fill(InProcessServerFixture leader, String room) throws Exception {
         DataNode node = TestServer.node(leader.server());
         UncachedHistoryServer.dropCache(node);
-        try (RespClient writer = new RespClient(leader.respPort())) {
+        try (RespClient writer = connect(leader)) {
             UncachedHistoryServer.append(writer, room, 0, EVENTS);
         }
         UncachedHistoryServer.awaitSealed(node);

@@ -65,7 +65,7 @@ public final class HistoryLoad implements AutoCloseable {
                 new SynapException(
                         ErrorCode.HISTORY_UNAVAILABLE,
                         "sealed events were not read from disk within " + timeoutMillis
-                                + " ms (persistence.history.read_timeout_ms); retry later");
+                                + " ms (persistence.history.read_timeout_millis); retry later");
             case Throwable unreadable -> new SynapException(ErrorCode.HISTORY_UNREADABLE, message(unreadable));
         };
     }

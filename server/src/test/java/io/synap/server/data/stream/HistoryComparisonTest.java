@@ -3,6 +3,7 @@ package io.synap.server.data.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -66,13 +67,15 @@ class HistoryComparisonTest {
         Object reply = null;
         if (named.contains(" /")) {
             JsonNode body = server.ask(named);
-            reply = body.path("http_status").asInt() < 400 ? body : body.get("code");
+            reply = body.path("http_status").asInt() < 400
+                    ? ((ObjectNode) body).without("request_id")
+                    : body.get("code");
         } else {
             for (String each : named.split(";", -1)) {
                 reply = server.call(each);
             }
         }
-        assertThat(reply).as(command).isNotInstanceOf(RespClient.ErrorReply.class);
+        assertThat(reply instanceof RespClient.ErrorReply).as("%s: %s", command, reply).isFalse();
         return VARYING.matcher(String.valueOf(reply).replace(prefix, "@")).replaceAll("");
     }
 

@@ -172,7 +172,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
             for (String read : List.of("XRANGE r - +", "XRANGE r - + COUNT 1", "XREADGROUP GROUP g c STREAMS r >")) {
                 assertThat(error(server.call(read)))
                         .startsWith("HISTORYUNAVAILABLE ")
-                        .contains("read_timeout_ms");
+                        .contains("read_timeout_millis");
             }
             JsonNode page = server.ask("GET /streams/r/events");
             assertThat(page.path("http_status").asInt()).isEqualTo(503);

@@ -141,6 +141,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("mine", EVENTS);
             own.fill("theirs", EVENTS);
+            own.call("ACL SETUSER root on >a-long-password ~* &* +@all");
+            own.call("AUTH root a-long-password");
             assertThat(own.call("ACL SETUSER ann on >a-long-password ~mine +@read"))
                     .isEqualTo("OK");
             RespClient ann = own.connect();
@@ -163,7 +165,9 @@ class HistoryReadsTest extends SealedRoomFixture {
     @Test
     void modelReadsSealedEvents() {
         JsonNode reply = McpClient.at(TestServer.httpPort(server.server))
-                .ask("tools/call", Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "offset", 7)));
+                .ask(
+                        "tools/call",
+                        Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "event_offset", 7)));
         assertThat(reply.toString()).contains(value(7).substring(0, 50));
     }
 
