@@ -1,6 +1,5 @@
 package io.synap.server.lifecycle;
 
-import java.io.IOException;
 import static io.synap.server.data.stream.UncachedHistoryServer.value;
 import static io.synap.server.lifecycle.InProcessCluster.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import io.synap.server.cluster.sharding.JsonWebSocketClient;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.data.stream.UncachedHistoryServer;
 import io.synap.server.process.RespClient;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -53,16 +53,20 @@ class HistoryAcrossMembersTest {
                 JsonNode event = requests.ask("stream.get", "{'room':'" + room + "','offset':5}");
                 assertThat(event.at("/payload/data").asText()).isEqualTo(value(5));
             }
-            try (RespClient reader = connect(cluster.member(follower))) { assertThat((List<?>) reader.call("XRANGE", "orders/0", "-", "+")).hasSize(EVENTS); }
+            try (RespClient reader = connect(cluster.member(follower))) {
+                assertThat((List<?>) reader.call("XRANGE", "orders/0", "-", "+"))
+                        .hasSize(EVENTS);
+            }
         }
     }
 
     private static RespClient connect(InProcessServerFixture member) throws IOException {
- RespClient client = new RespClient(member.respPort());
- assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
- return client; }
+        RespClient client = new RespClient(member.respPort());
+        assertThat(client.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+        return client;
+    }
 
- private static void fill(InProcessServerFixture leader, String room) throws Exception {
+    private static void fill(InProcessServerFixture leader, String room) throws Exception {
         DataNode node = TestServer.node(leader.server());
         UncachedHistoryServer.dropCache(node);
         try (RespClient writer = connect(leader)) {

@@ -75,7 +75,9 @@ class HistoryComparisonTest {
                 reply = server.call(each);
             }
         }
-        assertThat(reply instanceof RespClient.ErrorReply).as("%s: %s", command, reply).isFalse();
+        assertThat(reply instanceof RespClient.ErrorReply)
+                .as("%s: %s", command, reply)
+                .isFalse();
         return VARYING.matcher(String.valueOf(reply).replace(prefix, "@")).replaceAll("");
     }
 

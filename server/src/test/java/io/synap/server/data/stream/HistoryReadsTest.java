@@ -163,6 +163,22 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
+    void deadLetterIsRedrivenAfterRetentionHasRemovedItsRun() throws IOException {
+        String group = "/streams/r/groups/g";
+        server.ask("PUT " + group + " {}");
+        server.ask("POST " + group + "/receive {'consumer':'c','limit':1}");
+        server.ask("POST " + group + "/reject {'receipts':['0']}");
+        server.call("XREADGROUP GROUP g c NOACK STREAMS r >");
+        server.ask("PUT /streams/r {'retention':{'count':1}}");
+        Eventually.holds(() -> Long.valueOf(1).equals(server.call("XLEN r")));
+        server.ask("POST /command {'command':'stream.redrive','payload':{'room':'r','group':'g','offsets':[0]}}");
+        assertThat(server.ask("POST " + group + "/receive {'consumer':'c'}")
+                        .at("/data/0/data")
+                        .asText())
+                .isEqualTo(value(0));
+    }
+
+    @Test
     void modelReadsSealedEvents() {
         JsonNode reply = McpClient.at(TestServer.httpPort(server.server))
                 .ask(

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SlicedStreamRead {
     private static final int SLICE_EVENTS = 128;
     private static final long SLICE_BYTES = 64 * 1024;
+    private static final int TRANSACTION_SLICE_FACTOR = 64;
 
     /** The events of one room. */
     private static final class Part {
@@ -159,9 +160,12 @@ final class SlicedStreamRead {
         try {
             StreamRoom room = reader.open(part.room);
             if (room != null && room.epoch() == part.epoch) {
-                int most = (int) Math.min(part.left, SLICE_EVENTS);
+                // A miss loads one slice, and repeats a whole transaction.
+                int factor = room.sealedLength() > 0 && loop.access().isInTransaction() ? TRANSACTION_SLICE_FACTOR : 1;
+                int most = (int) Math.min(part.left, (long) factor * SLICE_EVENTS);
                 reader.resetCount();
-                next = reader.readSlice(part.written, room, part.back, part.next, part.last, most, SLICE_BYTES);
+                next = reader.readSlice(
+                        part.written, room, part.back, part.next, part.last, most, factor * SLICE_BYTES);
                 part.count += reader.counted();
                 part.left -= reader.counted();
             }
