@@ -114,7 +114,7 @@ public final class HistoryReader {
     /** A session answers the repeat of a request without events. */
     private static boolean isRepeat(Shard shard, long operation) {
         return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
-                && shard.sessions().requestStatus(operation) != RequestStatus.NEW;
+                && shard.sessions().requestStatus(operation) == RequestStatus.DONE;
     }
 
     /**
