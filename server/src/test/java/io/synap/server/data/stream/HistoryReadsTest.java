@@ -165,7 +165,7 @@ class HistoryReadsTest extends SealedRoomFixture {
     @Test
     void deadLetterIsRedrivenAfterRetentionHasRemovedItsRun() throws IOException {
         String group = "/streams/r/groups/g";
-        server.ask("PUT " + group + " {}");
+        server.ask("PUT " + group + " {'from':'first'}");
         server.ask("POST " + group + "/receive {'consumer':'c','limit':1}");
         server.ask("POST " + group + "/reject {'receipts':['0']}");
         server.call("XREADGROUP GROUP g c NOACK STREAMS r >");
