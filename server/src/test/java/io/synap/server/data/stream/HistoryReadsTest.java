@@ -141,6 +141,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         try (var own = new UncachedHistoryServer(folder)) {
             own.fill("mine", EVENTS);
             own.fill("theirs", EVENTS);
+            own.call("ACL SETUSER root on >a-long-password ~* &* +@all");
+            own.call("AUTH root a-long-password");
             assertThat(own.call("ACL SETUSER ann on >a-long-password ~mine +@read"))
                     .isEqualTo("OK");
             RespClient ann = own.connect();
@@ -161,9 +163,27 @@ class HistoryReadsTest extends SealedRoomFixture {
     }
 
     @Test
+    void deadLetterIsRedrivenAfterRetentionHasRemovedItsRun() throws IOException {
+        String group = "/streams/r/groups/g";
+        server.ask("PUT " + group + " {'from':'first'}");
+        server.ask("POST " + group + "/receive {'consumer':'c','limit':1}");
+        server.ask("POST " + group + "/reject {'receipts':['0']}");
+        server.call("XREADGROUP GROUP g c NOACK STREAMS r >");
+        server.ask("PUT /streams/r {'retention':{'count':1}}");
+        Eventually.holds(() -> Long.valueOf(1).equals(server.call("XLEN r")));
+        server.ask("POST /command {'command':'stream.redrive','payload':{'room':'r','group':'g','offsets':[0]}}");
+        assertThat(server.ask("POST " + group + "/receive {'consumer':'c'}")
+                        .at("/data/0/data")
+                        .asText())
+                .isEqualTo(value(0));
+    }
+
+    @Test
     void modelReadsSealedEvents() {
         JsonNode reply = McpClient.at(TestServer.httpPort(server.server))
-                .ask("tools/call", Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "offset", 7)));
+                .ask(
+                        "tools/call",
+                        Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "event_offset", 7)));
         assertThat(reply.toString()).contains(value(7).substring(0, 50));
     }
 
