@@ -95,19 +95,12 @@ public final class StreamGauges implements MetricSource {
                 "stream_oldest_event_age_seconds",
                 "How long ago a room's oldest event was appended.",
                 figures -> figures.oldestAgeMillis() / 1000.0);
-        Map<String, RoomStats> withHistory = new TreeMap<>(rooms);
-        withHistory.values().removeIf(room -> room.sealedBytes() == 0);
+        room(families, rooms, "stream_memory_bytes", "Size of a room's events in memory.", RoomStats::memoryBytes);
         room(
                 families,
-                withHistory,
-                "stream_memory_bytes",
-                "Events in memory, of a room with sealed events.",
-                RoomStats::memoryBytes);
-        room(
-                families,
-                withHistory,
+                rooms,
                 "stream_sealed_bytes",
-                "Sealed events of a room, before compression.",
+                "Size of a room's events on disk, uncompressed.",
                 RoomStats::sealedBytes);
         families.gauge(GROUP_LAG, GROUP_LAG_HELP, points -> {
             for (GroupStats each : groups) {

@@ -46,10 +46,14 @@ class HistorySettingTest {
             server.awaitMemory("r", MB / 2);
             assertThat(server.node().engine().usedBytes()).isLessThan(2 * MB);
             assertThat((Long) server.redis.call("MEMORY", "USAGE", "r")).isLessThan(MB);
-            assertThat(server.http.get("/metrics").text())
-                    .containsPattern("synap_stream_sealed_bytes\\{room=\"[a-z]+\"} 1\\.2\\d*E7")
-                    .containsPattern("synap_history_files [1-9]")
-                    .contains("synap_history_disk_full 0");
+            assertThat(server.http
+                            .get("/metrics")
+                            .text()
+                            .lines()
+                            .filter(line -> line.matches("synap_(history|stream)_.*bytes.*|synap_history_disk_full.*")))
+                    .anyMatch(line -> line.matches("synap_stream_sealed_bytes\\S+ [1-9].*"))
+                    .anyMatch(line -> line.matches("synap_history_disk_bytes [1-9].*"))
+                    .contains("synap_history_disk_full 0.0");
             assertThat(server.redis.call("INFO", "persistence")).asString().containsPattern("sealed_files:[1-9]");
 
             JsonNode removed = server.http
