@@ -33,6 +33,7 @@ public final class SealingThread implements AutoCloseable {
     private static final int OPERATION_BYTES = 1024;
 
     private final DataNode node;
+    private final FileRunStore store;
     private final RoomSealer sealer;
     private final long resealDelayMillis;
     private final Semaphore signal = new Semaphore(0);
@@ -51,6 +52,7 @@ public final class SealingThread implements AutoCloseable {
 
     SealingThread(DataNode node, FileRunStore store, long resealDelayMillis) {
         this.node = node;
+        this.store = store;
         this.resealDelayMillis = resealDelayMillis;
         this.sealer = node.history().sealer();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
@@ -95,7 +97,7 @@ public final class SealingThread implements AutoCloseable {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             isDue |= node.engine().shard(index).isServed() && historyOf(index).isSealDue();
         }
-        if (isDue || node.history().isUsed()) {
+        if (isDue || store.stats().files() > 0) {
             var _ = signal.tryAcquire(isDue ? RETRY_MILLIS : RESEAL_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         } else {
             signal.acquire();
