@@ -67,7 +67,7 @@ public final class NodePersistence implements AutoCloseable {
         this.log = log;
         this.runs = runs;
         this.fullSyncHold = new FullSyncHold(runs);
-        if (ReplicaOfState.hasFollowed(files, directory)) {
+        if (options.follows() && ReplicaOfState.hasFollowed(files, directory)) {
             fullSyncHold.acquire();
         }
         this.recovery = outcome.report();

@@ -44,8 +44,16 @@ final class RunRepair {
         private int attemptsLeft = READ_ATTEMPTS_MAX;
     }
 
-    /** @param problems what each source has answered */
-    private record Attempt(boolean conclusive, List<String> problems) {}
+    /**
+     * @param located the sources that run
+     * @param answered those that have sent each file that they have
+     * @param problems why each source has not sent all files
+     */
+    private record Attempt(int located, int answered, String problems) {
+        boolean isConclusive() {
+            return answered > 0 && answered == located;
+        }
+    }
 
     private static final Logger LOG = LoggerFactory.getLogger(RunRepair.class);
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -102,7 +110,7 @@ final class RunRepair {
         return repaired.sum();
     }
 
-    /** The attempts for a file that no source could satisfy. */
+    /** The attempts after which a file was still missing. */
     long failedAttempts() {
         return failed.sum();
     }
@@ -127,7 +135,8 @@ final class RunRepair {
         Collections.rotate(names, -Math.max(0, names.indexOf(preferred)));
         Attempt attempt = attempt(from, names, batch);
         if (!closed) {
-            batch.forEach(run -> settle(run, attempt));
+            // If no source answers, further attempts for the other files would fail alike.
+            settle(attempt.answered() == 0 ? due : batch, attempt);
         }
         return 0;
     }
@@ -162,7 +171,7 @@ final class RunRepair {
             }
             lacking.removeIf(run -> noteIfRepaired(run, name));
         }
-        return new Attempt(answered > 0 && answered == located, problems);
+        return new Attempt(located, answered, String.join("; ", problems));
     }
 
     private void fetch(RunSources.Endpoint endpoint, List<RunId> runs) throws IOException {
@@ -186,6 +195,21 @@ final class RunRepair {
         return true;
     }
 
+    private void settle(List<RunId> runs, Attempt attempt) {
+        List<RunId> lacking = runs.stream().filter(run -> !store.isStored(run)).toList();
+        if (!lacking.isEmpty()) {
+            failed.increment();
+        }
+        if (!failures.keySet().containsAll(lacking)) {
+            LOG.warn(
+                    "{} history files cannot be repaired yet, such as {}: {}",
+                    lacking.size(),
+                    lacking.getFirst(),
+                    attempt.problems());
+        }
+        runs.forEach(run -> settle(run, attempt));
+    }
+
     private void settle(RunId run, Attempt attempt) {
         WaitingRead read = reads.get(run);
         if (store.isStored(run)) {
@@ -197,15 +221,10 @@ final class RunRepair {
             return;
         }
         Failures before = failures.get(run);
-        failures.put(
-                run, new Failures(before == null ? 1 : before.count() + 1, System.nanoTime(), attempt.conclusive()));
-        failed.increment();
-        String problems = String.join("; ", attempt.problems());
-        if (before == null) {
-            LOG.warn("the history file {} cannot be repaired yet: {}", run, problems);
-        }
-        if (read != null && (attempt.conclusive() || --read.attemptsLeft == 0)) {
-            failRead(run, problems);
+        int count = before == null ? 1 : before.count() + 1;
+        failures.put(run, new Failures(count, System.nanoTime(), attempt.isConclusive()));
+        if (read != null && (attempt.isConclusive() || --read.attemptsLeft == 0)) {
+            failRead(run, attempt.problems());
         }
     }
 
