@@ -45,7 +45,7 @@ class ClusterHistoryRepairTest {
             lost.append(redis(cluster, leader, false), 1);
             String lostFile = SealedRoom.awaitSameFiles(1, all).getFirst();
             SealedRoom room = new SealedRoom("room", redis(cluster, leader, false));
-            room.append(redis(cluster, leader, false), 3);
+            room.append(redis(cluster, leader, false), 2);
             List<String> files = SealedRoom.awaitSameFiles(3, all);
             files.remove(lostFile);
             for (Path data : all) {

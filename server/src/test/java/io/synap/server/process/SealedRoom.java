@@ -12,6 +12,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,7 @@ public final class SealedRoom {
     public static final int EVENTS_PER_RUN = 3;
 
     private static final int RANDOM_BYTES = 75_000;
+    private static final Pattern FILES = Pattern.compile("sealed_files:(\\d+)");
 
     private final String name;
 
@@ -53,17 +56,35 @@ public final class SealedRoom {
         return next;
     }
 
-    /** Appends enough events for about so many runs. It repeats an append whose outcome is unknown. */
+    /** Appends events until the leader has so many more files. It waits for each, or the leader could seal two runs as one. */
     public void append(Redis leader, int runs) {
-        for (int i = 0; i <= runs * EVENTS_PER_RUN; i++) {
-            String id = next + "-0";
-            long seed = next + name.hashCode();
-            Eventually.untilAskingRarely(() -> {
-                Object reply = leader.call("XADD", name, id, "v", value(seed));
-                return id.equals(reply) || String.valueOf(reply).contains("equal or smaller");
-            });
-            events.put(next++, seed);
+        if (next == 1) {
+            // The last event stays in memory.
+            appendEvent(leader);
         }
+        for (int run = 0; run < runs; run++) {
+            long before = fileCount(leader);
+            for (int i = 0; i < EVENTS_PER_RUN; i++) {
+                appendEvent(leader);
+            }
+            Eventually.until(() -> fileCount(leader) > before);
+        }
+    }
+
+    /** It repeats an append whose outcome is unknown. */
+    private void appendEvent(Redis leader) {
+        String id = next + "-0";
+        long seed = next + name.hashCode();
+        Eventually.untilAskingRarely(() -> {
+            Object reply = leader.call("XADD", name, id, "v", value(seed));
+            return id.equals(reply) || String.valueOf(reply).contains("equal or smaller");
+        });
+        events.put(next++, seed);
+    }
+
+    private static long fileCount(Redis server) {
+        Matcher count = FILES.matcher(String.valueOf(server.call("INFO", "everything")));
+        return count.find() ? Long.parseLong(count.group(1)) : 0;
     }
 
     public void remove(Redis leader, long event) {
