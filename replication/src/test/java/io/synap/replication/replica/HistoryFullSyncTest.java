@@ -1,5 +1,6 @@
 package io.synap.replication.replica;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -230,6 +231,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
+    @Tag("nightly")
     void aPowerCutAtAnyWriteLeavesTheEarlierDataOrACopyWithAllFiles() throws IOException {
         boolean interrupted = true;
         for (int writes = 0; interrupted; writes++) {
