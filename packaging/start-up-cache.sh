@@ -243,7 +243,7 @@ train_member() {
     wait_until 180 ready_or_gone "$folder/cluster" "$cluster" &&
         [[ $(<"$folder/cluster") =~ n1\ http=[^\ ]*\ resp=[^\ ]*:([0-9]+)\ pid=([0-9]+) ]] || return 1
     first=${BASH_REMATCH[2]}
-    fill '' "${BASH_REMATCH[1]}" && kill "$first" && wait_until 60 gone "$first" || return 1
+    retry fill '' "${BASH_REMATCH[1]}" && kill "$first" && wait_until 60 gone "$first" || return 1
 
     # Only compiled methods get a profile. Lower thresholds save most of the entries that this would take.
     "${java[@]}" -XX:AOTCacheOutput="$cache.$$" -XX:CompileCommand=CompileThresholdScaling,{org.apache.ratis,io.synap.replication}.'*::*',0.1 \
@@ -253,16 +253,34 @@ train_member() {
     wait_until 180 ready_or_gone "$folder/out" "$member" &&
         [[ $(grep '^ready' "$folder/out") =~ http=[^\ ]*:([0-9]+)\ resp=[^\ ]*:([0-9]+) ]] || return 1
     http=${BASH_REMATCH[1]} resp=${BASH_REMATCH[2]}
-    wait_until 60 http_succeeds "$http" GET /health/ready '' &&
-        write_entries "$resp" following &&
-        wait_until 10 http_succeeds "$http" POST /api/v1/cluster/drain '{"to":"n1"}' &&
-        wait_until 60 http_succeeds "$http" PUT /api/v1/kv/k '{"value":"v"}' &&
-        exercise "$http" "$resp" >/dev/null &&
-        write_entries "$resp" leading || return 1
+    retry train_follower "$http" "$resp" && retry train_leader "$http" "$resp" || return 1
     kill "$member" "$cluster"
     wait_until 300 gone "$member" || { kill -KILL "$member" && return 1; }
     cluster='' member=''
     [[ -s $cache.$$ ]]
+}
+
+# On a busy machine an election can interrupt any step of the training, so each has five attempts.
+retry() {
+    local attempt
+    for attempt in 1 2 3 4 5; do
+        "$@" && return 0
+        note "attempt $attempt of the step $1 has failed"
+        sleep 2
+    done
+    return 1
+}
+
+# $1 and $2 are the member's ports, of HTTP and of the Redis protocol. Each attempt has its own queue, whose ids begin at 1.
+train_follower() {
+    wait_until 60 http_succeeds "$1" GET /health/ready '' && write_entries "$2" "following-$attempt"
+}
+
+train_leader() {
+    wait_until 10 http_succeeds "$1" POST /api/v1/cluster/drain '{"to":"n1"}' &&
+        wait_until 60 http_succeeds "$1" PUT /api/v1/kv/k '{"value":"v"}' &&
+        exercise "$1" "$2" >/dev/null &&
+        write_entries "$2" "leading-$attempt"
 }
 
 # Whether port $1 answers method $2 on path $3 with body $4 with a success.
