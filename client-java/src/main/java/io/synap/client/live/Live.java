@@ -3,6 +3,7 @@ package io.synap.client.live;
 import io.synap.client.callback.Guard;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
+import io.synap.protocol.error.ErrorCode;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -56,6 +57,9 @@ public final class Live {
     private static final class Each<T> implements Flow.Subscriber<T>, Listening {
         private final Consumer<? super T> consumer;
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        /** Whether the application has asked for the end, so that it can subscribe again. */
+        private volatile boolean isObserved;
 
         // Guarded by this.
         private Flow.@Nullable Subscription subscription;
@@ -112,7 +116,9 @@ public final class Live {
 
         @Override
         public void onError(Throwable reason) {
-            if (!(reason instanceof SynapClientException known && known.is(ClientFault.CLIENT_CLOSED))) {
+            boolean isExpected = reason instanceof SynapClientException known
+                    && (known.is(ClientFault.CLIENT_CLOSED) || (isObserved && known.is(ErrorCode.SHARD_MOVING)));
+            if (!isExpected) {
                 LOG.log(System.Logger.Level.WARNING, "a subscription has ended: {0}", reason.toString());
             }
             ended.completeExceptionally(reason);
@@ -125,6 +131,7 @@ public final class Live {
 
         @Override
         public CompletionStage<Void> ended() {
+            isObserved = true;
             return ended.minimalCompletionStage();
         }
 

@@ -93,7 +93,10 @@ final class IngestBacklogTracker implements AutoCloseable {
             listener.checked();
             failing = false;
         } catch (RuntimeException failure) {
-            if (!failing && !timer.isShutdown()) {
+            // The extension stops when its shard has left.
+            boolean hasMoved = failure instanceof SynapClientException refused
+                    && (refused.is(ErrorCode.SHARD_MOVING) || refused.is(ErrorCode.MOVED));
+            if (!failing && !hasMoved && !timer.isShutdown()) {
                 LOG.warn(
                         "the input of log projects cannot be read; it is tried every second: {}", failure.getMessage());
             }
@@ -113,7 +116,9 @@ final class IngestBacklogTracker implements AutoCloseable {
             return before;
         }
         checks = 0;
-        return opener.get();
+        Listening opened = opener.get();
+        var _ = opened.ended().whenComplete((_, reason) -> LOG.debug("the next check subscribes again", reason));
+        return opened;
     }
 
     private void received(PubSubItem<String> item) {
