@@ -9,6 +9,7 @@ import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +48,8 @@ public final class ShardGroupTopology {
     private final ShardMoveNotifier watches = new ShardMoveNotifier();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
     private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
+
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
 
     /** The placements that other groups reported. */
     private final AtomicReferenceArray<@Nullable ShardPlacement> reportedPlacements =
@@ -105,6 +108,7 @@ public final class ShardGroupTopology {
         others = List.copyOf(further);
         leaders.keySet().retainAll(further);
         reportedLevels.keySet().retainAll(further);
+        changeListeners.forEach(Runnable::run);
     }
 
     /** The feature level of a group, the own one included, as it last reported it. */
@@ -114,7 +118,9 @@ public final class ShardGroupTopology {
 
     /** Sets the level that another group has reported. */
     public void featureLevel(int group, int level) {
-        reportedLevels.put(group, level);
+        if (!Objects.equals(reportedLevels.put(group, level), level)) {
+            changeListeners.forEach(Runnable::run);
+        }
     }
 
     /** Whether a group is known to understand the RPCs and the data of a feature level. */
@@ -134,11 +140,18 @@ public final class ShardGroupTopology {
 
     /** Sets the leader of another group; null if it does not answer. */
     public void leader(int group, @Nullable Server leader) {
-        if (leader == null) {
-            leaders.remove(group);
-        } else if (!leader.equals(leaders.put(group, leader))) {
+        if (Objects.equals(leader, leader == null ? leaders.remove(group) : leaders.put(group, leader))) {
+            return;
+        }
+        if (leader != null) {
             listeners.forEach(each -> each.accept(leader));
         }
+        changeListeners.forEach(Runnable::run);
+    }
+
+    /** Adds a listener for changes of the list of groups, and of another group's leader or feature level. It must not wait. */
+    public void onChange(Runnable listener) {
+        changeListeners.add(listener);
     }
 
     /** Adds a listener that is called when another group has another leader. It must not wait. */

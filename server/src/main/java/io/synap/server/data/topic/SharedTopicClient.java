@@ -9,15 +9,13 @@ import io.synap.server.cluster.sharding.ColocationRules;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.node.FeatureLevel;
-import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.ScatterGather;
 import io.synap.server.core.topology.ShardGroupTopology;
 import io.synap.server.core.topology.SharedTopic;
-import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
@@ -27,20 +25,6 @@ import java.util.random.RandomGenerator;
  * with the response and calls the same method, which then returns.
  */
 public final class SharedTopicClient {
-    private static final long RETRY_MILLIS = 100;
-
-    /** The jobs that wait for the coordinator have threads of their own, under a number that no group has. */
-    private static final int COORDINATOR_JOBS = 0;
-
-    /** The failures after which group 1 is asked again. */
-    private static final Set<ErrorCode> TRANSIENT = Set.of(
-            ErrorCode.NO_LEADER,
-            ErrorCode.SHARD_MOVING,
-            ErrorCode.LEADER_LOST,
-            ErrorCode.STARTING,
-            ErrorCode.READ_ONLY,
-            ErrorCode.SHUTTING_DOWN);
-
     private final CommandExecutor executor;
     private final ShardGroupTopology groups;
     private final RandomGenerator random;
@@ -102,11 +86,11 @@ public final class SharedTopicClient {
         if (groups.owner(HashSlots.shardOf(group.toArray())) != groups.owner(HashSlots.shardOf(topic.toArray()))) {
             ensureLevel();
             ScatterGather cluster = groups.scatterGather();
-            Request share = isRepeat -> ColocationRules.shareRequest(Set.of(topic), 0);
-            throw executor.suspend(cluster.start(
-                    COORDINATOR_JOBS,
-                    shards -> TopicPartExecutor.exists(shards, topic)
-                            && callCoordinator(cluster, ColocationRules.SHARE_TOPICS, share)));
+            CoordinatorCall share = new CoordinatorCall(
+                    cluster, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
+            throw executor.suspend(
+                    cluster.start(CoordinatorCall.JOBS, shards -> TopicPartExecutor.exists(shards, topic))
+                            .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
         }
     }
 
@@ -146,45 +130,7 @@ public final class SharedTopicClient {
         }
     }
 
-    @FunctionalInterface
-    private interface Request {
-        /** @param isRepeat whether an earlier attempt may have begun the change */
-        byte[] body(boolean isRepeat) throws IOException;
-    }
-
-    private RuntimeException suspend(String kind, Request request) {
-        ScatterGather cluster = groups.scatterGather();
-        return executor.suspend(cluster.start(COORDINATOR_JOBS, shards -> callCoordinator(cluster, kind, request)));
-    }
-
-    /** Retries during a failover or a migration. It blocks. */
-    private static boolean callCoordinator(ScatterGather cluster, String kind, Request request)
-            throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
-        boolean mayHaveBegun = false;
-        while (true) {
-            String reason;
-            try {
-                var _ = cluster.call(ShardGroupTopology.FIRST, kind, request.body(mayHaveBegun));
-                return true;
-            } catch (IOException unknown) {
-                mayHaveBegun = true;
-                reason = "group 1 of the cluster does not answer";
-            } catch (SynapException failed) {
-                if (!TRANSIENT.contains(failed.code())) {
-                    throw failed;
-                }
-                mayHaveBegun |= failed.code() == ErrorCode.LEADER_LOST;
-                reason = String.valueOf(failed.getMessage());
-            }
-            if (System.nanoTime() - deadline > 0) {
-                throw mayHaveBegun
-                        ? new SynapException(
-                                ErrorCode.LEADER_LOST,
-                                reason + "; if the change has begun, it completes when all shard groups answer")
-                        : new SynapException(ErrorCode.NO_LEADER, reason + "; nothing has changed");
-            }
-            Thread.sleep(RETRY_MILLIS);
-        }
+    private RuntimeException suspend(String kind, CoordinatorCall.Request request) {
+        return executor.suspend(new CoordinatorCall(groups.scatterGather(), kind, request).start());
     }
 }

@@ -75,8 +75,8 @@ public final class SharedTopicCoordinator {
     /** Guarded by the lock. */
     private final RandomGenerator random;
 
-    /** Released when another group has another leader. */
-    private final Semaphore leaderChanged = new Semaphore(0);
+    /** Released when the background thread can have work. */
+    private final Semaphore changed = new Semaphore(0);
 
     /** The acknowledged copies of each other group. An entry is removed when it may be outdated. */
     private final Map<Integer, Copies> confirmed = new ConcurrentHashMap<>();
@@ -109,12 +109,17 @@ public final class SharedTopicCoordinator {
         coordinator.on(
                 ColocationRules.SHARE_TOPICS, in -> coordinator.share(ShardGroupRpcCodec.names(in), in.readInt()));
         // A group that was restored from a backup has another leader, or had none in between.
-        coordinator.groups.onLeader(leader -> {
-            coordinator.confirmed.clear();
-            coordinator.needsRepair.set(true);
-            coordinator.leaderChanged.release();
-        });
+        coordinator.groups.onChange(coordinator::invalidate);
+        coordinator.node.onRoleChange(coordinator::invalidate);
+        // The copies and the feature level are records.
+        coordinator.node.records().onChange(_ -> coordinator.changed.release());
         var _ = rpcClient.run(coordinator::run);
+    }
+
+    private void invalidate() {
+        confirmed.clear();
+        needsRepair.set(true);
+        changed.release();
     }
 
     @FunctionalInterface
@@ -131,31 +136,44 @@ public final class SharedTopicCoordinator {
                 change.make(request);
             } finally {
                 lock.unlock();
+                changed.release();
             }
             return Body.NONE;
         });
     }
 
+    /** Waits for events, and for a time only after a failure. */
     private void run() throws InterruptedException {
         while (true) {
-            var _ = leaderChanged.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            if (node.role() != ReplicationRole.PRIMARY || groups.self() != ShardGroupTopology.FIRST) {
-                confirmed.clear();
-                needsRepair.set(true);
-            } else if ((store.isUsed() || ColocationRules.canShareTopics(groups)) && lock.tryLock()) {
-                try {
-                    completeAll();
-                    failure = "";
-                } catch (IOException | RuntimeException failed) {
-                    needsRepair.set(true);
-                    if (store.isUsed() && !failure.equals(failed.toString())) {
-                        failure = failed.toString();
-                        LOG.warn("the shared topics are not confirmed by all shard groups: {}", failed.getMessage());
-                    }
-                } finally {
-                    lock.unlock();
-                }
+            changed.drainPermits();
+            boolean coordinates = node.role() == ReplicationRole.PRIMARY
+                    && groups.self() == ShardGroupTopology.FIRST
+                    && (store.isUsed() || ColocationRules.canShareTopics(groups));
+            if (!coordinates || tryCompleteAll()) {
+                changed.acquire();
+            } else {
+                var _ = changed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
             }
+        }
+    }
+
+    private boolean tryCompleteAll() throws InterruptedException {
+        if (!lock.tryLock()) {
+            return false;
+        }
+        try {
+            completeAll();
+            failure = "";
+            return true;
+        } catch (IOException | RuntimeException failed) {
+            needsRepair.set(true);
+            if (store.isUsed() && !failure.equals(failed.toString())) {
+                failure = failed.toString();
+                LOG.warn("the shared topics are not confirmed by all shard groups: {}", failed.getMessage());
+            }
+            return false;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -169,7 +187,7 @@ public final class SharedTopicCoordinator {
     }
 
     private void create(SharedTopic wanted) throws IOException, InterruptedException {
-        completePending(Set.of(wanted.name()));
+        resume(wanted.name(), wanted.id(), each -> each.state() != State.ACTIVE);
         SharedTopic present = table.find(wanted.name());
         if (present == null) {
             ensureCapacity(List.of(wanted));
@@ -185,7 +203,7 @@ public final class SharedTopicCoordinator {
     private void delete(Bytes name, long id, boolean isRepeat) throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
         // An unfinished creation is deleted as it is, because it may never succeed.
-        complete(each -> each.name().equals(name) && (each.state() == State.SHARING || each.state() == State.DELETING));
+        resume(name, id, each -> each.state() == State.SHARING || each.state() == State.DELETING);
         SharedTopic present = table.find(name);
         if (present != null && present.id() == id) {
             begin(List.of(present.deleting()));
@@ -194,6 +212,24 @@ public final class SharedTopicCoordinator {
             }
         } else if (!isRepeat && (before == null || before.state() != State.DELETING)) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
+        }
+    }
+
+    /**
+     * Completes the pending change of a topic.
+     *
+     * @param id of the request's topic
+     * @throws SynapException LEADER_LOST if that change is the request's own, because other errors say that nothing has changed
+     */
+    private void resume(Bytes name, long id, Predicate<SharedTopic> isPending)
+            throws IOException, InterruptedException {
+        SharedTopic before = table.find(name);
+        try {
+            complete(each -> each.name().equals(name) && isPending.test(each));
+        } catch (SynapException failed) {
+            boolean hasBegun =
+                    before != null && before.id() == id && before.state() != State.SHARING && isPending.test(before);
+            throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(failed.getMessage())) : failed;
         }
     }
 

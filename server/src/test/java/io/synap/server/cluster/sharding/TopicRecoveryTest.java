@@ -144,7 +144,8 @@ class TopicRecoveryTest {
         cluster.createSpread("kept");
         refuseCreations(2);
         assertThat(cluster.request(1, "POST", "/topics/stuck", "{'num_partitions':64}"))
-                .contains("DISK_FULL");
+                .contains("LEADER_LOST", "the disk is full")
+                .doesNotContain("DISK_FULL");
         assertThat(table().find(Bytes.utf8("stuck"))).isNotNull();
 
         cluster.ok(1, "DELETE", "/topics/kept", "");
