@@ -23,16 +23,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The grid of a server and the discovery of its group, if they are configured. Thread-safe. */
 final class GridWiring implements AutoCloseable {
-    /** Transports that replace Hazelcast, by {@code grid.cluster}. Tests use them to stop, split and merge a grid. */
-    static final Map<String, Function<GridNode, GridTransport>> TRANSPORTS = new ConcurrentHashMap<>();
+    /** Creates the transport of a node's grid. */
+    @FunctionalInterface
+    interface TransportFactory {
+        GridTransport create(GridConfig settings, GridNode self);
+    }
 
     private static final int RAFT_PORT = 15700;
 
@@ -55,7 +55,7 @@ final class GridWiring implements AutoCloseable {
     }
 
     /** Starts the grid in the background. */
-    static GridWiring start(SynapConfig config) throws IOException {
+    static GridWiring start(SynapConfig config, TransportFactory transports) throws IOException {
         GridConfig settings = config.grid();
         if (!config.hasGrid()) {
             return new GridWiring(config, null);
@@ -64,15 +64,17 @@ final class GridWiring implements AutoCloseable {
         ClusterMember member = self(config);
         GridNode self = new GridNode(member.name(), settings.group(), member.address());
         SignedGrid grid = new SignedGrid(
-                settings.cluster(), ReplicationWiring.secret(config.replication()), self, transport(settings, self));
+                settings.cluster(),
+                ReplicationWiring.secret(config.replication()),
+                self,
+                transports.create(settings, self));
         grid.start();
         return new GridWiring(config, grid);
     }
 
-    private static GridTransport transport(GridConfig settings, GridNode self) {
-        Function<GridNode, GridTransport> replacement = TRANSPORTS.get(settings.cluster());
+    static GridTransport hazelcast(GridConfig settings) {
         try {
-            return replacement == null ? HazelcastTransport.of(settings) : replacement.apply(self);
+            return HazelcastTransport.of(settings);
         } catch (NoClassDefFoundError missing) {
             throw new ConfigException(List.of("grid.enabled: add the library io.vertx:vertx-hazelcast to the class"
                     + " path, which lacks " + missing.getMessage()));

@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
-    private final ClusterWiring.JoinStrategy joining;
+    private final ClusterStrategy strategy;
     private final SynapConfig config;
     private final NodeStorage storage;
     private final ExpirySweeper expiry;
@@ -101,9 +101,9 @@ public final class SynapServer {
             TracingWiring tracing,
             GridWiring grid,
             NodeStorage storage,
-            ClusterWiring.JoinStrategy joining) {
+            ClusterStrategy strategy) {
         this.grid = grid;
-        this.joining = joining;
+        this.strategy = strategy;
         this.live = new LiveSettings(loaded);
         this.tracing = tracing;
         SynapConfig config = loaded.config();
@@ -153,26 +153,25 @@ public final class SynapServer {
 
     /** As {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
     public static SynapServer start(LoadedConfig loaded) throws IOException {
-        return startOrRepair(loaded, ClusterWiring::join);
+        return startOrRepair(loaded, ClusterStrategy.DEFAULT);
     }
 
     /** The other members of a cluster replace what is damaged here. */
-    private static SynapServer startOrRepair(LoadedConfig loaded, ClusterWiring.JoinStrategy joining)
-            throws IOException {
+    static SynapServer startOrRepair(LoadedConfig loaded, ClusterStrategy strategy) throws IOException {
         Clock clock = Clock.systemUTC();
         try {
-            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), joining);
+            return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
         } catch (IOException | CompletionException failed) {
             if (!ClusterWiring.repair(loaded.config(), failed, clock)) {
                 throw failed;
             }
         }
-        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), joining);
+        return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
     }
 
     static SynapServer start(LoadedConfig loaded, Clock clock, List<AccessControl.Rule> rules, TracingWiring tracing)
             throws IOException {
-        return start(loaded, clock, rules, tracing, ClusterWiring::join);
+        return start(loaded, clock, rules, tracing, ClusterStrategy.DEFAULT);
     }
 
     /** As above, in a cluster that is joined in another way. */
@@ -181,11 +180,11 @@ public final class SynapServer {
             Clock clock,
             List<AccessControl.Rule> rules,
             TracingWiring tracing,
-            ClusterWiring.JoinStrategy joining)
+            ClusterStrategy strategy)
             throws IOException {
         SynapServer server;
         try {
-            server = create(loaded, clock, tracing, joining);
+            server = create(loaded, clock, tracing, strategy);
         } catch (Throwable failed) {
             tracing.close();
             throw failed;
@@ -199,16 +198,15 @@ public final class SynapServer {
         }
     }
 
-    private static SynapServer create(
-            LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterWiring.JoinStrategy joining)
+    private static SynapServer create(LoadedConfig loaded, Clock clock, TracingWiring tracing, ClusterStrategy strategy)
             throws IOException {
         EventLoopFactory.ensureCapacity(loaded.config());
         TlsWiring tls = TlsWiring.load(loaded.config().tls());
-        GridWiring grid = GridWiring.start(loaded.config());
+        GridWiring grid = GridWiring.start(loaded.config(), strategy.transports());
         NodeStorage storage = null;
         try {
             storage = grid.openStorage(clock);
-            return new SynapServer(loaded, tls, tracing, grid, storage, joining);
+            return new SynapServer(loaded, tls, tracing, grid, storage, strategy);
         } catch (Throwable failed) {
             grid.close();
             if (storage != null) {
@@ -285,7 +283,8 @@ public final class SynapServer {
             var libraries = families.scripts().libraries();
             var all = new ShardGroupWiring(
                     config, opened, pubSub, events, rooms.completions(), settings, libraries, grid());
-            membership = joining.join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
+            membership = strategy.joining()
+                    .join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
         }
         tls.watch();
     }
@@ -337,7 +336,7 @@ public final class SynapServer {
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
         open.values().removeIf(port -> port == 0);
-        return startOrRepair(live.with(open), joining);
+        return startOrRepair(live.with(open), strategy);
     }
 
     /** Whether the server ends to start again in the same process, because its data was replaced or its role has changed. */

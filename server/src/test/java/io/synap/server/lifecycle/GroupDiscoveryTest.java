@@ -59,7 +59,7 @@ class GroupDiscoveryTest {
         all.addAll(List.of("cluster.enabled=true", "cluster.node=" + name, "grid.raft_address=" + address(name)));
         try {
             InProcessServerFixture server =
-                    new InProcessServerFixture(folder.resolve(name), all.toArray(String[]::new));
+                    new InProcessServerFixture(grid::start, folder.resolve(name), all.toArray(String[]::new));
             servers.add(server);
             return server;
         } catch (IOException failed) {

@@ -46,7 +46,7 @@ class HintsAcrossGroupsTest {
                 LAST_HINT.set(hint);
             }
         });
-        groups = new TwoGroupCluster(folder, grid.settings("auth.admin_key_file=" + key));
+        groups = new TwoGroupCluster(grid::start, folder, grid.settings("auth.admin_key_file=" + key));
         groups.authorize(ADMIN);
         groups.join();
     }

@@ -6,6 +6,9 @@ import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.grid.GridTransport;
 import io.synap.server.cluster.grid.SignedGrid;
+import io.synap.server.config.LoadedConfig;
+import io.synap.server.config.SynapConfig;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Replaces Hazelcast for the servers of this process that have {@link #settings}, so that a test can stop, split and merge their grid.
+ * Replaces Hazelcast for the servers that it {@linkplain #start starts}, so that a test can stop, split and merge their grid.
  * Signatures and the directory are real. Thread-safe; one thread delivers everything.
  */
 public final class InMemoryGrid implements AutoCloseable {
@@ -34,8 +37,10 @@ public final class InMemoryGrid implements AutoCloseable {
     private volatile boolean losesMessages;
     private volatile boolean records;
 
-    public InMemoryGrid() {
-        GridWiring.TRANSPORTS.put(cluster, Member::new);
+    /** Starts a server on this grid; it needs the {@link #settings}. */
+    public SynapServer start(SynapConfig config) throws IOException {
+        return SynapServer.startOrRepair(
+                LoadedConfig.of(config), new ClusterStrategy(ClusterWiring::join, (_, self) -> new Member(self)));
     }
 
     /** The grid of a server, which signs whatever a test publishes on it. */
@@ -121,7 +126,6 @@ public final class InMemoryGrid implements AutoCloseable {
     @Override
     public void close() {
         joined.forEach(SignedGrid::close);
-        GridWiring.TRANSPORTS.remove(cluster);
     }
 
     private final class Member implements GridTransport {

@@ -38,6 +38,7 @@ final class InProcessCluster implements AutoCloseable {
     static final String KEY = "key-of-the-administrator";
     static final List<String> VOTERS = List.of("n1", "n2", "n3");
 
+    private final InProcessServerFixture.Start starter;
     private final Path folder;
     private final List<String> settings;
     private final List<String> addresses = new ArrayList<>();
@@ -48,6 +49,11 @@ final class InProcessCluster implements AutoCloseable {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     InProcessCluster(Path folder, String... settings) throws IOException {
+        this(SynapServer::start, folder, settings);
+    }
+
+    InProcessCluster(InProcessServerFixture.Start starter, Path folder, String... settings) throws IOException {
+        this.starter = starter;
         this.folder = folder;
         this.settings = List.of(settings);
         Files.writeString(folder.resolve("key"), KEY);
@@ -69,7 +75,7 @@ final class InProcessCluster implements AutoCloseable {
                 "cluster.spare=" + !VOTERS.contains(name),
                 "cluster.node=" + name,
                 "cluster.nodes=" + addresses));
-        members.put(name, new InProcessServerFixture(folder.resolve(name), all.toArray(String[]::new)));
+        members.put(name, new InProcessServerFixture(starter, folder.resolve(name), all.toArray(String[]::new)));
     }
 
     /** Starts the only member of a second shard group, which the caller must close. */
@@ -80,7 +86,7 @@ final class InProcessCluster implements AutoCloseable {
                 "cluster.enabled=true",
                 "cluster.node=m1",
                 "cluster.nodes=[" + secondGroup + "]"));
-        return new InProcessServerFixture(folder.resolve("m1"), all.toArray(String[]::new));
+        return new InProcessServerFixture(starter, folder.resolve("m1"), all.toArray(String[]::new));
     }
 
     /** Starts and adds the second shard group, and moves the shard of this name there. */

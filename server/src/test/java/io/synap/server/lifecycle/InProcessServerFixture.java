@@ -20,7 +20,7 @@ public final class InProcessServerFixture implements AutoCloseable {
 
     /** Starts the first server; it starts the others again. */
     @FunctionalInterface
-    interface Start {
+    public interface Start {
         SynapServer start(SynapConfig config) throws IOException;
     }
 

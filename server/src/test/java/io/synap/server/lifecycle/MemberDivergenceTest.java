@@ -73,10 +73,10 @@ final class MemberDivergenceTest {
                 Clock.systemUTC(),
                 List.of(),
                 TracingWiring.start(Map.of()),
-                (now, group, storage, copies, telemetry, ports, restart, features) -> {
+                ClusterStrategy.joining((now, group, storage, copies, telemetry, ports, restart, features) -> {
                     loaded.put(now.cluster().node(), storage);
                     return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart, features);
-                });
+                }));
     }
 
     @AfterEach

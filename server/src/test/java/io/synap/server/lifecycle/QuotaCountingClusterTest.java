@@ -48,7 +48,7 @@ class QuotaCountingClusterTest {
                 .consume(QuotaSettlement.GENERAL_TOPIC, QuotaCountingClusterTest::add);
         String[] settings =
                 grid.settings("cluster.reads=member", "rate_limit.enabled=true", "rate_limit.burst_size=100000");
-        cluster = new InProcessCluster(folder, settings);
+        cluster = new InProcessCluster(grid::start, folder, settings);
         var _ = cluster.leader();
         // With the same grid.group, its founder would join the first group.
         grid.stop();

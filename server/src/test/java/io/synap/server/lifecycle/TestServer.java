@@ -101,7 +101,7 @@ public final class TestServer {
                 clock,
                 rules,
                 tracing,
-                (config, group, storage, copies, telemetry, ports, restart, features) -> {
+                ClusterStrategy.joining((config, group, storage, copies, telemetry, ports, restart, features) -> {
                     ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
                     DataNode node = storage.node();
                     // As a member does, see Membership.
@@ -113,6 +113,6 @@ public final class TestServer {
                     node.featureLevel().confirm(FeatureLevel.MAX);
                     node.become(ReplicationRole.PRIMARY);
                     return majority;
-                });
+                }));
     }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param data the data directory
  */
 public record FounderDirectory(SignedGrid grid, Path data) implements BootstrapGuard.Directory {
+    /** Only this file forbids a listed node to bootstrap. Every node on a grid has that of {@link DiscoveredMembers}. */
     private static final String NAME = "JOINED";
 
     /** The members that complete {@code cluster.nodes}; null unless the node has found its cluster in the grid. */

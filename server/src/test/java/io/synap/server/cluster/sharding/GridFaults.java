@@ -2,7 +2,10 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
+import io.synap.server.config.SynapConfig;
 import io.synap.server.lifecycle.InMemoryGrid;
+import io.synap.server.lifecycle.SynapServer;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Random;
@@ -35,6 +38,10 @@ final class GridFaults implements AutoCloseable {
 
     String[] settings(String... more) {
         return grid.settings(more);
+    }
+
+    SynapServer start(SynapConfig config) throws IOException {
+        return grid.start(config);
     }
 
     private void step() {

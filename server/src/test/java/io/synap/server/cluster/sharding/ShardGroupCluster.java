@@ -11,6 +11,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.BoundedJsonParser;
+import io.synap.server.lifecycle.InProcessServerFixture;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
@@ -47,6 +48,7 @@ public class ShardGroupCluster implements AutoCloseable {
     private final AtomicReferenceArray<@Nullable SynapServer> servers;
     private final @Nullable GridFaults gridFaults = Boolean.getBoolean("synap.grid_faults") ? new GridFaults() : null;
 
+    private volatile InProcessServerFixture.Start starter = gridFaults == null ? TestServer::start : gridFaults::start;
     private volatile String authorization = "";
 
     /**
@@ -63,6 +65,10 @@ public class ShardGroupCluster implements AutoCloseable {
         this.raftPorts = Stream.generate(TestPorts::free).limit(count).toList();
         this.httpPorts = Stream.generate(TestPorts::free).limit(count).toList();
         this.servers = new AtomicReferenceArray<>(count);
+    }
+
+    final void startWith(InProcessServerFixture.Start other) {
+        starter = other;
     }
 
     /** Starts the first groups as separate clusters, and waits for their leaders. */
@@ -109,7 +115,7 @@ public class ShardGroupCluster implements AutoCloseable {
                 "cluster.nodes=[" + member(group) + "]"));
         all.addAll(settings);
         all.addAll(List.of(further));
-        servers.set(group - 1, TestServer.start(SynapConfig.load(null, Map.of(), all)));
+        servers.set(group - 1, starter.start(SynapConfig.load(null, Map.of(), all)));
     }
 
     /** Waits until the member leads, and accepts every command. */

@@ -1,5 +1,6 @@
 package io.synap.server.cluster.sharding;
 
+import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -9,6 +10,12 @@ public final class TwoGroupCluster extends ShardGroupCluster {
     /** Two clusters, which {@link #join} makes one. */
     public TwoGroupCluster(Path folder, String... settings) throws IOException {
         super(folder, 2, null, settings);
+        startFirst(2);
+    }
+
+    public TwoGroupCluster(InProcessServerFixture.Start starter, Path folder, String... settings) throws IOException {
+        super(folder, 2, null, settings);
+        startWith(starter);
         startFirst(2);
     }
 
