@@ -11,6 +11,10 @@
   const last = new Poll((signal) => connection.get<Rebalance>(ROUTE, signal));
   let plan = $state.raw<Promise<Rebalance>>();
 
+  function size(memory: number, disk = 0) {
+    return disk ? `${bytes(memory)} of memory and ${bytes(disk)} of disk` : bytes(memory);
+  }
+
   async function post(route: string, done: string) {
     await connection.post(route, {});
     await last.refresh();
@@ -19,9 +23,9 @@
 </script>
 
 {#if last.value?.state === 'running'}
-  {@const { moved, pending, pending_bytes, waits_for } = last.value}
+  {@const { moved, pending, pending_bytes, pending_disk_bytes, waits_for } = last.value}
   <span class="muted">
-    Rebalancing: {moved} of {moved + pending} shards, {bytes(pending_bytes)} left. {waits_for}
+    Rebalancing: {moved} of {moved + pending} shards, {size(pending_bytes, pending_disk_bytes)} left. {waits_for}
   </span>
   {#if session.identity?.is_admin}
     <Action label="Cancel rebalance" run={() => post(`${ROUTE}/cancel`, 'The rebalance is cancelled.')} />
@@ -36,7 +40,7 @@
     {#await plan then shown}
       <p>Shards to move: {shown?.pending}. {shown?.obstacles.join('. ')}</p>
       {#each shown?.groups ?? [] as each (each.group)}
-        <p>Group {each.group}: from {bytes(each.bytes)} to {bytes(each.planned_bytes)}.</p>
+        <p>Group {each.group}: from {size(each.bytes, each.disk_bytes)} to {size(each.planned_bytes, each.planned_disk_bytes)}.</p>
       {/each}
     {:catch error}
       <p>{message(error)}</p>

@@ -38,9 +38,10 @@ export interface Rebalance {
   moved: number;
   pending: number;
   pending_bytes: number;
+  pending_disk_bytes?: number;
   waits_for: string;
   obstacles: string[];
-  groups: { group: number; bytes: number; planned_bytes: number }[];
+  groups: { group: number; bytes: number; planned_bytes: number; disk_bytes?: number; planned_disk_bytes?: number }[];
 }
 
 export const SHARDS = 64;

@@ -38,6 +38,7 @@ final class ShardMigrationState {
     private final Shard shard;
     private final CopyOnWriteUnitRegistry units;
     private final LargeValueAllocator memory;
+    private final ArrivingRunHolds holds;
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final Description description = new Description();
     private final OperationBodyReader body = new OperationBodyReader();
@@ -57,6 +58,7 @@ final class ShardMigrationState {
         this.shard = shard;
         this.units = units;
         this.memory = new LargeValueAllocator(pool);
+        this.holds = new ArrivingRunHolds(() -> shard.streams().history().store(), units);
     }
 
     private final class Description extends CopyOnWriteUnit {
@@ -120,9 +122,14 @@ final class ShardMigrationState {
         switch (EncodedOperation.type(operation)) {
             case OperationType.MOVE_PLACE -> {
                 ShardPlacement next = OperationCodec.placement(body.of(operation));
+                // Another attempt resumes with the files of the last one.
+                if (next.state() != State.ARRIVING) {
+                    holds.clear();
+                }
                 if (next.state() == State.AWAY || next.state() == State.ARRIVING) {
                     reset();
                     shard.clear();
+                    holds.registerUnits();
                     units.add(description);
                     // Nothing is left that has a time, and the group may have taken over an earlier one.
                     now = operationTime;
@@ -132,6 +139,7 @@ final class ShardMigrationState {
             }
             case OperationType.MOVE_PIECE ->
                 add(sequence, EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+            case OperationType.MOVE_HOLD -> holds.add(OperationCodec.heldRuns(operation));
             default -> {
                 load();
                 now = Math.max(now, shard.time());
@@ -215,6 +223,8 @@ final class ShardMigrationState {
             placement = OperationCodec.placement(body);
             step = body.getLong();
             units.add(description);
+        } else if (EncodedOperation.type(item) == OperationType.HOLD_ITEM) {
+            holds.add(OperationCodec.heldRuns(item));
         } else {
             add(body.getLong(), body.position(), EncodedOperation.valueLength(item) - Long.BYTES);
         }
@@ -230,7 +240,7 @@ final class ShardMigrationState {
         for (Piece each : pieces.values()) {
             digest = sample.has(each.sequence) ? LargeValueAllocator.digest(each.value, digest, sample) : digest;
         }
-        return digest;
+        return holds.digest(digest);
     }
 
     boolean reclaimMemory() {
@@ -245,6 +255,7 @@ final class ShardMigrationState {
 
     /** As if the shard had never moved, before the units of the shard are cleared. */
     void forget() {
+        holds.clear();
         reset();
         placement = ShardPlacement.FIRST;
         step = 0;

@@ -74,6 +74,7 @@ final class KeyspaceReferenceModel {
             case ShardControlOperation.Remember _,
                     ShardControlOperation.Place _,
                     ShardControlOperation.Piece _,
+                    ShardControlOperation.Hold _,
                     ShardControlOperation.Load _ -> throw new IllegalArgumentException("no moves");
             case ShardControlOperation.Skip ignored -> {
                 sequence += EpochSequenceNumbers.SKIPPED - 1;

@@ -100,16 +100,28 @@ final class RebalanceCliCommand {
             List<Value> moves = rebalance.get("moves").elements();
             List<Value> groups = rebalance.get("groups").elements();
             if (!moves.isEmpty()) {
-                run.output().rows(MOVE_COLUMNS, moves);
+                run.output().rows(columns(MOVE_COLUMNS, moves, "disk_bytes"), moves);
             }
             if (!groups.isEmpty()) {
-                run.output().rows(GROUP_COLUMNS, groups);
+                run.output().rows(columns(GROUP_COLUMNS, groups, "disk_bytes", "planned_disk_bytes"), groups);
             }
         }
         moves(rebalance, "failed")
                 .forEach(each -> run.output().note(each.get("reason").text()));
         noteObstacles(run, rebalance);
         run.output().done(rebalance, summary(rebalance));
+    }
+
+    /** The columns of history are shown if there is any. */
+    private static List<String> columns(List<String> always, List<Value> rows, String... history) {
+        return rows.stream().allMatch(row -> diskBytes(row, "disk_bytes") == 0)
+                ? always
+                : Stream.concat(always.stream(), Stream.of(history)).toList();
+    }
+
+    /** A server without history omits these fields. */
+    private static long diskBytes(Value object, String field) {
+        return object.get(field).isNull() ? 0 : object.get(field).integer();
     }
 
     private static String summary(Value rebalance) {
@@ -126,8 +138,10 @@ final class RebalanceCliCommand {
     }
 
     private static String plan(Value rebalance) {
+        long diskBytes = diskBytes(rebalance, "pending_disk_bytes");
         return "shards to move: " + rebalance.get("pending").integer() + ", with "
-                + rebalance.get("pending_bytes").integer() + " bytes";
+                + rebalance.get("pending_bytes").integer() + " bytes"
+                + (diskBytes == 0 ? "" : " in memory and " + diskBytes + " on disk");
     }
 
     private static int follow(CliInvocation run, Value started) {

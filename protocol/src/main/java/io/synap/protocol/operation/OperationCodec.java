@@ -16,8 +16,12 @@ import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.tiering.RunId;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Converts between the encoded form of an operation and its decoded view. Thread-safe. */
 public final class OperationCodec {
@@ -54,6 +58,7 @@ public final class OperationCodec {
             case ShardControlOperation.Remember kept -> kept.reply().length();
             case ShardControlOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
             case ShardControlOperation.Piece piece -> piece.bytes().length();
+            case ShardControlOperation.Hold hold -> hold.runs().size() * ShardControlOperation.Hold.RUN_BYTES;
             case ShardControlOperation.Load ignored -> 0;
         };
         return EncodedOperation.PREFIX_BYTES_MAX + body;
@@ -108,6 +113,7 @@ public final class OperationCodec {
             case ShardControlOperation.Place place -> encode(place.placement(), target);
             case ShardControlOperation.Piece piece ->
                 put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, piece.bytes(), 0, 0);
+            case ShardControlOperation.Hold hold -> encode(hold, target);
             case ShardControlOperation.Load load ->
                 put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
         };
@@ -172,11 +178,27 @@ public final class OperationCodec {
             case OperationType.MOVE_PLACE ->
                 new ShardControlOperation.Place(placement(new OperationBodyReader().of(operation)));
             case OperationType.MOVE_PIECE -> new ShardControlOperation.Piece(value);
+            case OperationType.MOVE_HOLD -> new ShardControlOperation.Hold(heldRuns(operation));
             case OperationType.MOVE_LOAD -> new ShardControlOperation.Load(argument);
             case OperationType.RECORD_PUT -> new SystemRecordOperation.Put(key, value, argument);
             case OperationType.RECORD_REMOVE -> new SystemRecordOperation.Remove(key, argument);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
+    }
+
+    private static int encode(ShardControlOperation.Hold hold, long target) {
+        ByteBuffer ids = ByteBuffer.allocate(hold.runs().size() * ShardControlOperation.Hold.RUN_BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN);
+        hold.runs().forEach(run -> ids.putLong(run.high()).putLong(run.low()));
+        return put(target, OperationType.MOVE_HOLD, 0, Bytes.EMPTY, Bytes.of(ids.array()), 0, 0);
+    }
+
+    /** The runs of a MOVE_HOLD or a HOLD_ITEM. */
+    public static List<RunId> heldRuns(long operation) {
+        OperationBodyReader body = new OperationBodyReader().of(operation);
+        return Stream.generate(() -> new RunId(body.getLong(), body.getLong()))
+                .limit(EncodedOperation.valueLength(operation) / ShardControlOperation.Hold.RUN_BYTES)
+                .toList();
     }
 
     private static int encode(IdempotentOperation within, long target) {

@@ -115,6 +115,9 @@ public final class OperationType {
     /** Replace a run by one without the fields of removed events. */
     public static final byte ROOM_RESEAL = 46;
 
+    /** Keep the files of runs for a shard that arrives, see {@link ShardControlOperation.Hold}. It is no operation on a room. */
+    public static final byte MOVE_HOLD = 47;
+
     /** The first of the operations on shared groups, see {@link SharedGroupOperation}. */
     public static final byte SHARED_FIRST = 48;
 
@@ -198,6 +201,9 @@ public final class OperationType {
     /** A part of a large collection. */
     public static final byte TREE_ITEM = 125;
 
+    /** Runs whose files are kept for a shard that arrives. */
+    public static final byte HOLD_ITEM = 126;
+
     /** The feature level of sealed events. */
     static final int HISTORY_LEVEL = 7;
 
@@ -205,7 +211,11 @@ public final class OperationType {
 
     /** Whether it belongs to the move of a shard: an operation or an item of an image. */
     public static boolean isOfMoves(byte type) {
-        return (type >= MOVE_PLACE && type <= MOVE_LOAD) || type == PLACEMENT_ITEM || type == PIECE_ITEM;
+        return (type >= MOVE_PLACE && type <= MOVE_LOAD)
+                || type == MOVE_HOLD
+                || type == PLACEMENT_ITEM
+                || type == PIECE_ITEM
+                || type == HOLD_ITEM;
     }
 
     /** Whether it is an operation, so it may be in the log. */
@@ -246,7 +256,8 @@ public final class OperationType {
 
     /** Whether rooms and their groups execute or restore it. */
     public static boolean isOfStreams(byte type) {
-        return (type >= STREAM_FIRST && type < TOPIC_FIRST) || (type >= STREAM_IMAGE_FIRST && type < TOPIC_IMAGE_FIRST);
+        return (type >= STREAM_FIRST && type < TOPIC_FIRST && type != MOVE_HOLD)
+                || (type >= STREAM_IMAGE_FIRST && type < TOPIC_IMAGE_FIRST);
     }
 
     /** Whether it is an operation on topics or exclusive groups. */

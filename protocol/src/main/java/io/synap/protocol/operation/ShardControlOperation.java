@@ -1,6 +1,7 @@
 package io.synap.protocol.operation;
 
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.tiering.RunId;
 import java.util.List;
 
 /** An operation on the shard itself, not on a key, queue, room or topic. */
@@ -36,6 +37,18 @@ public sealed interface ShardControlOperation extends Operation {
 
     /** Keeps the next bytes of a shard that arrives, at least one; see {@link ShardMigrationFrames}. */
     record Piece(Bytes bytes) implements ShardControlOperation {}
+
+    /**
+     * Keeps the history files of these runs, present or not, until the shard that arrives is served or away.
+     *
+     * @param runs at most {@link #RUNS_MAX}
+     */
+    record Hold(List<RunId> runs) implements ShardControlOperation {
+        public static final int RUNS_MAX = 1024;
+
+        /** The encoded size of a run's id. */
+        public static final int RUN_BYTES = 2 * Long.BYTES;
+    }
 
     /**
      * Loads the pieces, and removes them.

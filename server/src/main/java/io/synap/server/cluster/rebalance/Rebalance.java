@@ -82,7 +82,7 @@ public record Rebalance(
                 .toList()));
     }
 
-    private Rebalance with(RebalancePlan next) {
+    Rebalance with(RebalancePlan next) {
         return new Rebalance(id, state, isAutomatic, groups, without, next, "");
     }
 }

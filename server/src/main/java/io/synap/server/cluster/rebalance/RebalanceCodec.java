@@ -45,10 +45,17 @@ final class RebalanceCodec {
         });
         writeList(out, rebalance.plan().obstacles(), out::writeUTF);
         ShardGroupRpcCodec.write(out, rebalance.waitsFor());
+        for (Move move : rebalance.plan().moves()) {
+            out.writeLong(move.diskBytes());
+        }
+        for (GroupShare share : rebalance.plan().shares()) {
+            out.writeLong(share.diskBytes());
+            out.writeLong(share.plannedDiskBytes());
+        }
     }
 
     static Rebalance read(DataInputStream in) throws IOException {
-        return new Rebalance(
+        Rebalance read = new Rebalance(
                 in.readLong(),
                 Rebalance.State.valueOf(in.readUTF()),
                 in.readBoolean(),
@@ -59,6 +66,30 @@ final class RebalanceCodec {
                         readList(in, () -> readShare(in)),
                         readList(in, () -> in.readUTF())),
                 ShardGroupRpcCodec.text(in));
+        // A version without history ends here.
+        return in.available() == 0
+                ? read
+                : read.with(withDiskBytes(read.plan(), in)).waitingFor(read.waitsFor());
+    }
+
+    private static RebalancePlan withDiskBytes(RebalancePlan plan, DataInputStream in) throws IOException {
+        List<Move> moves = new ArrayList<>();
+        for (Move each : plan.moves()) {
+            moves.add(new Move(
+                    each.shard(), each.from(), each.to(), each.bytes(), each.state(), each.reason(), in.readLong()));
+        }
+        List<GroupShare> shares = new ArrayList<>();
+        for (GroupShare each : plan.shares()) {
+            shares.add(new GroupShare(
+                    each.group(),
+                    each.shards(),
+                    each.bytes(),
+                    each.plannedShards(),
+                    each.plannedBytes(),
+                    in.readLong(),
+                    in.readLong()));
+        }
+        return new RebalancePlan(List.copyOf(moves), List.copyOf(shares), plan.obstacles());
     }
 
     private static Move readMove(DataInputStream in) throws IOException {
@@ -68,11 +99,12 @@ final class RebalanceCodec {
                 in.readInt(),
                 in.readLong(),
                 MoveState.valueOf(in.readUTF()),
-                ShardGroupRpcCodec.text(in));
+                ShardGroupRpcCodec.text(in),
+                0);
     }
 
     private static GroupShare readShare(DataInputStream in) throws IOException {
-        return new GroupShare(in.readInt(), in.readInt(), in.readLong(), in.readInt(), in.readLong());
+        return new GroupShare(in.readInt(), in.readInt(), in.readLong(), in.readInt(), in.readLong(), 0, 0);
     }
 
     static void writeNumbers(DataOutputStream out, List<Integer> numbers) throws IOException {

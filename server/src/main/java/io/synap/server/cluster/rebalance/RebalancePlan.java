@@ -21,17 +21,25 @@ public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<Stri
     /**
      * One migration.
      *
-     * @param bytes the size of the shard when it was planned
+     * @param bytes the memory of the shard when it was planned
      * @param reason why it has failed; otherwise empty
+     * @param diskBytes the size of its history files at that time
      */
-    public record Move(int shard, int from, int to, long bytes, MoveState state, String reason) {
+    public record Move(int shard, int from, int to, long bytes, MoveState state, String reason, long diskBytes) {
         Move ended(MoveState next, String why) {
-            return new Move(shard, from, to, bytes, next, why);
+            return new Move(shard, from, to, bytes, next, why, diskBytes);
         }
     }
 
-    /** A group's shards and bytes before and after the planned migrations. */
-    public record GroupShare(int group, int shards, long bytes, int plannedShards, long plannedBytes) {}
+    /** A group's shards, memory and history files before and after the planned migrations. */
+    public record GroupShare(
+            int group,
+            int shards,
+            long bytes,
+            int plannedShards,
+            long plannedBytes,
+            long diskBytes,
+            long plannedDiskBytes) {}
 
     /** The moves in a state. */
     public List<Move> moves(MoveState state) {
@@ -41,6 +49,11 @@ public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<Stri
     /** The size of the shards whose moves are in a state. */
     public long bytes(MoveState state) {
         return moves(state).stream().mapToLong(Move::bytes).sum();
+    }
+
+    /** The size of the history files of the shards whose moves are in a state. */
+    public long diskBytes(MoveState state) {
+        return moves(state).stream().mapToLong(Move::diskBytes).sum();
     }
 
     RebalancePlan withMoves(List<Move> next) {

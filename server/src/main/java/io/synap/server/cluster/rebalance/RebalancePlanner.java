@@ -15,11 +15,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the migrations after which the shard groups have about the same number of bytes. Deterministic; confined to one thread.
+ * Chooses the migrations after which the shard groups have about the same {@linkplain Shard#weight weight}. Deterministic; confined to one thread.
  *
  * <ol>
  *   <li>The groups that leave give their shards, largest first, to the group with the fewest bytes.
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *       step, so the two steps cannot undo each other.
  * </ol>
  *
- * <p>The plan is the difference between the first and the last placement, so it moves a shard at most once. A target needs memory for
+ * <p>The plan is the difference between the first and the last placement, so it moves a shard at most once. A target needs memory and disk for
  * all that it gets, whatever it gives away, so the moves can run in any order.
  */
 final class RebalancePlanner {
@@ -53,7 +54,7 @@ final class RebalancePlanner {
     private static final double ALMOST_EMPTY = 1.0 / 32;
 
     /** A target keeps room for writes, unless the shard's group leaves. */
-    private static final double MEMORY_FRACTION_MAX = 0.9;
+    private static final double FILL_FRACTION_MAX = 0.9;
 
     private static final int STEPS_MAX = 1024;
 
@@ -70,7 +71,7 @@ final class RebalancePlanner {
 
     private final int[] placement = new int[HashSlots.SHARDS];
 
-    /** Whether pins, feature levels and memory limits apply. */
+    /** Whether pins, feature levels and the limits of memory and disk apply. */
     private final boolean isConstrained;
 
     private RebalancePlanner(ShardDistribution distribution, Collection<Integer> without, boolean isConstrained) {
@@ -79,13 +80,13 @@ final class RebalancePlanner {
         targets =
                 groups.keySet().stream().filter(each -> !without.contains(each)).toList();
         shards = distribution.shards().stream()
-                .sorted(Comparator.comparingLong(Shard::bytes)
+                .sorted(Comparator.comparingLong(Shard::weight)
                         .thenComparingInt(Shard::index)
                         .reversed())
                 .toList();
-        long total = shards.stream().mapToLong(Shard::bytes).sum();
+        long total = shards.stream().mapToLong(Shard::weight).sum();
         large = shards.stream()
-                .filter(each -> total >= TOTAL_BYTES_MIN && each.bytes() >= ALMOST_EMPTY * total / HashSlots.SHARDS)
+                .filter(each -> total >= TOTAL_BYTES_MIN && each.weight() >= ALMOST_EMPTY * total / HashSlots.SHARDS)
                 .toList();
         shards.forEach(each -> placement[each.index()] = each.group());
     }
@@ -139,9 +140,9 @@ final class RebalancePlanner {
             long from = loads.getOrDefault(groupOf(shard), 0L);
             for (Map.Entry<Integer, Long> to : loads.entrySet()) {
                 long difference = from - to.getValue();
-                double gain = (double) shard.bytes() * (difference - shard.bytes());
+                double gain = (double) shard.weight() * (difference - shard.weight());
                 if (difference > GOAL_SPREAD * from
-                        && shard.bytes() <= MOVE_FRACTION_MAX * difference
+                        && shard.weight() <= MOVE_FRACTION_MAX * difference
                         && gain > bestGain
                         && canMove(shard, to.getKey())) {
                     best = shard;
@@ -164,7 +165,7 @@ final class RebalancePlanner {
             long from = loads.getOrDefault(groupOf(larger), 0L);
             for (Shard smaller : large) {
                 long difference = from - loads.getOrDefault(groupOf(smaller), from);
-                long bytes = larger.bytes() - smaller.bytes();
+                long bytes = larger.weight() - smaller.weight();
                 double gain = (double) bytes * (difference - bytes);
                 if (difference > GOAL_SPREAD * from
                         && Math.min(bytes, difference - bytes) >= SWAP_FRACTION_MIN * difference
@@ -198,7 +199,7 @@ final class RebalancePlanner {
                     break;
                 }
                 for (Shard shard : small) {
-                    if (groupOf(shard) == from && !(isFull && shard.bytes() > 0) && canMove(shard, to)) {
+                    if (groupOf(shard) == from && !(isFull && shard.weight() > 0) && canMove(shard, to)) {
                         placement[shard.index()] = to;
                         return true;
                     }
@@ -225,10 +226,15 @@ final class RebalancePlanner {
         if (target.featureLevel() < level) {
             return "group " + to + " does not have feature level " + level + "; upgrade it";
         }
-        long arriving = bytes(shards, each -> groupOf(each) == to && each.group() != to);
-        double fraction = targets.contains(shard.group()) ? MEMORY_FRACTION_MAX : 1;
+        Predicate<Shard> arrives = each -> groupOf(each) == to && each.group() != to;
+        long arriving = sum(shards, arrives, Shard::bytes);
+        double fraction = targets.contains(shard.group()) ? FILL_FRACTION_MAX : 1;
         if (target.maxBytes() > 0 && target.usedBytes() + arriving + shard.bytes() > fraction * target.maxBytes()) {
             return "group " + to + " has no memory for further shards (memory.max)";
+        }
+        if (shard.diskBytes() > 0
+                && sum(shards, arrives, Shard::diskBytes) + shard.diskBytes() > fraction * target.spareDiskBytes()) {
+            return "group " + to + " has no disk space for further history";
         }
         return null;
     }
@@ -250,7 +256,14 @@ final class RebalancePlanner {
     private List<Move> moves() {
         return shards.stream()
                 .filter(each -> groupOf(each) != each.group())
-                .map(each -> new Move(each.index(), each.group(), groupOf(each), each.bytes(), MoveState.PENDING, ""))
+                .map(each -> new Move(
+                        each.index(),
+                        each.group(),
+                        groupOf(each),
+                        each.bytes(),
+                        MoveState.PENDING,
+                        "",
+                        each.diskBytes()))
                 .toList();
     }
 
@@ -259,9 +272,11 @@ final class RebalancePlanner {
                 .map(group -> new GroupShare(
                         group,
                         count(each -> each.group() == group),
-                        bytes(shards, each -> each.group() == group),
+                        sum(shards, each -> each.group() == group, Shard::bytes),
                         shardCount(group),
-                        bytes(shards, each -> groupOf(each) == group)))
+                        sum(shards, each -> groupOf(each) == group, Shard::bytes),
+                        sum(shards, each -> each.group() == group, Shard::diskBytes),
+                        sum(shards, each -> groupOf(each) == group, Shard::diskBytes)))
                 .toList();
     }
 
@@ -281,7 +296,7 @@ final class RebalancePlanner {
     }
 
     private long load(int group) {
-        return bytes(large, each -> groupOf(each) == group);
+        return sum(large, each -> groupOf(each) == group, Shard::weight);
     }
 
     private int shardCount(int group) {
@@ -292,7 +307,7 @@ final class RebalancePlanner {
         return (int) shards.stream().filter(filter).count();
     }
 
-    private static long bytes(List<Shard> all, Predicate<Shard> filter) {
-        return all.stream().filter(filter).mapToLong(Shard::bytes).sum();
+    private static long sum(List<Shard> all, Predicate<Shard> filter, ToLongFunction<Shard> size) {
+        return all.stream().filter(filter).mapToLong(size).sum();
     }
 }

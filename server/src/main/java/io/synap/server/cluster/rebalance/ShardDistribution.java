@@ -18,9 +18,18 @@ import java.util.Set;
 record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigrating) {
 
     /** @param maxBytes 0 if it has no memory limit */
-    record Group(int number, int featureLevel, long usedBytes, long maxBytes) {}
+    record Group(int number, int featureLevel, long usedBytes, long maxBytes, long spareDiskBytes) {}
 
-    record Shard(int index, int group, long bytes, boolean isPinned) {}
+    /** @param diskBytes the size of its history files */
+    record Shard(int index, int group, long bytes, boolean isPinned, long diskBytes) {
+        /** A server has much more disk than memory. */
+        private static final int DISK_BYTES_PER_BYTE = 16;
+
+        /** What the planner evens out. */
+        long weight() {
+            return bytes + diskBytes / DISK_BYTES_PER_BYTE;
+        }
+    }
 
     /**
      * Asks the leaders of these groups for the sizes of their shards. It blocks.
@@ -38,13 +47,23 @@ record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigra
                 throw new RpcRefusedException("group " + group.number() + " has no leader");
             }
             ShardSizeReport sizes = ShardSizeReport.fetch(rpc, group.number(), status);
-            groups.add(new Group(group.number(), status.featureLevel(), status.usedBytes(), sizes.maxBytes()));
+            groups.add(new Group(
+                    group.number(),
+                    status.featureLevel(),
+                    status.usedBytes(),
+                    sizes.maxBytes(),
+                    sizes.spareDiskBytes()));
             isMigrating |= status.leaving() != 0;
             for (int index : status.moves().keySet()) {
                 // During a cutover both groups report the shard.
                 if ((group.shards() & 1L << index) != 0) {
                     boolean isPinned = (sizes.pinned() & 1L << index) != 0 || failed.contains(index);
-                    shards.add(new Shard(index, group.number(), sizes.bytes().get(index), isPinned));
+                    shards.add(new Shard(
+                            index,
+                            group.number(),
+                            sizes.bytes().get(index),
+                            isPinned,
+                            sizes.diskBytes().get(index)));
                 }
             }
         }

@@ -12,12 +12,16 @@ import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunStore;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.ReplicationRole;
 import java.io.IOException;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -28,11 +32,13 @@ import org.slf4j.LoggerFactory;
  * One attempt to migrate a shard to another group, on the leader of the group that has it. Confined to one thread.
  *
  * <ol>
- *   <li>It sends an image of the shard, and then the shard's operations from the log, while clients use the shard.
+ *   <li>It sends the history files, an image of the shard, and then the shard's operations from the log, while clients use the shard.
  *   <li>When the other group has almost everything, this one commits that the shard is leaving. Requests for it wait.
  *   <li>The other group gets the last operations, and commits that it serves the shard.
  *   <li>This group removes its data, and tells clients where the shard is.
  * </ol>
+ *
+ * <p>Sealing continues meanwhile: the other group writes the files of later runs itself, when it executes their operations.
  *
  * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back,
  * because the other group may serve the shard already: each leader of this group attempts again until that group
@@ -56,7 +62,11 @@ final class MigrationSource {
     private final int to;
     private final NativeBuffer header = new NativeBuffer(ShardMigrationFrames.HEADER_BYTES);
     private final NativeBuffer chunk = new NativeBuffer(ShardMigrationCommitter.CHUNK_BYTES_MAX);
+    private final MigrationFileSender files;
     private int filled;
+
+    /** Whether an operation since the last load can have brought the runs of another shard. */
+    private boolean hasCopiedRoom;
 
     /** The target's last reported step. */
     private long step;
@@ -81,6 +91,7 @@ final class MigrationSource {
         this.target = target;
         this.index = index;
         this.to = to;
+        this.files = new MigrationFileSender(node, index, target, to, this::hold);
     }
 
     void run() throws IOException, InterruptedException {
@@ -89,6 +100,7 @@ final class MigrationSource {
         boolean isLeaving = first.state() == State.LEAVING;
         ShardPlacement leaving = isLeaving ? first : new ShardPlacement(State.LEAVING, to, first.moves() + 1);
         if (!isLeaving) {
+            files.ensureFits();
             Set<Bytes> topics = new LinkedHashSet<>();
             writer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, index)));
             ColocationRules.share(node, topics, index, to);
@@ -104,8 +116,9 @@ final class MigrationSource {
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();
-                send(MigrationTarget.THEN_SERVE);
+                load(MigrationTarget.THEN_SERVE);
             } else {
+                files.copyInRounds();
                 sendWhileServed(first, leaving);
             }
         }
@@ -150,15 +163,15 @@ final class MigrationSource {
         try (WalTailer tailer = log.follow(node.sequences())) {
             log.holds().hold(hold, tailer.start().segment());
             sendImage();
-            send(MigrationTarget.THEN_LOAD);
+            load(MigrationTarget.THEN_LOAD);
             long sent = Long.MAX_VALUE;
             for (int round = 0; round < ROUNDS_MAX && sent > FREEZE_BYTES_MAX; round++) {
                 sent = addOperations(tailer, Long.MAX_VALUE);
-                send(MigrationTarget.THEN_LOAD);
+                load(MigrationTarget.THEN_LOAD);
             }
             long begin = System.nanoTime();
             addUntil(tailer, freeze(first, leaving));
-            send(MigrationTarget.THEN_SERVE);
+            load(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
                     index,
@@ -182,8 +195,19 @@ final class MigrationSource {
         return last[0];
     }
 
+    /** The last files follow when the image is closed, because an open one keeps what the shard changes. */
     private void sendImage() throws IOException, InterruptedException {
         try (ShardImage image = node.engine().openImage(index)) {
+            Set<RunId> runs = image.runs().keySet();
+            try (RunStore.Pin _ = files.keep(runs)) {
+                addItems(image);
+                var _ = files.copy(runs);
+            }
+        }
+    }
+
+    private void addItems(ShardImage image) throws IOException, InterruptedException {
+        try (image) {
             while (image.next((items, length) -> add(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
@@ -228,6 +252,7 @@ final class MigrationSource {
             time = Math.max(time, tailer.time());
             long operation = tailer.operation();
             byte type = EncodedOperation.type(operation);
+            hasCopiedRoom |= type == OperationType.ROOM_LOAD_PART;
             // These are about this group.
             if (!OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
                 add(sequence, operation, EncodedOperation.length(operation));
@@ -253,6 +278,28 @@ final class MigrationSource {
             filled += part;
             done += part;
         }
+    }
+
+    private long hold(List<RunId> runs) throws IOException {
+        // A copy of files can outlast a term.
+        if (node.role() != ReplicationRole.PRIMARY) {
+            throw new IOException("this server does not lead any more");
+        }
+        step = target.call(MigrationTarget.HOLD, out -> {
+                    out.writeInt(index);
+                    out.writeLong(step);
+                    ShardGroupRpcCodec.writeRuns(out, runs);
+                })
+                .readLong();
+        return step;
+    }
+
+    private void load(int then) throws IOException, InterruptedException {
+        if (hasCopiedRoom) {
+            hasCopiedRoom = false;
+            var _ = files.copyPresent();
+        }
+        send(then);
     }
 
     private void send(int then) throws IOException {

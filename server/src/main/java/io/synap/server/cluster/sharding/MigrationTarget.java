@@ -6,12 +6,14 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
+import io.synap.protocol.tiering.RunId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.slf4j.Logger;
@@ -27,6 +29,7 @@ final class MigrationTarget {
 
     static final String BEGIN = "begin shard";
     static final String CHUNK = "piece of shard";
+    static final String HOLD = "hold history files";
 
     static final String TAKE_OVER = "take over shards";
 
@@ -56,12 +59,18 @@ final class MigrationTarget {
     MigrationTarget(DataNode node, ShardMigrationCommitter writer) {
         this.node = node;
         this.writer = writer;
+        restartTimeouts();
+        // A follower sees no requests.
+        node.onRoleChange(this::restartTimeouts);
+    }
+
+    private void restartTimeouts() {
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             lastRequestNanos.set(shard, System.nanoTime());
         }
     }
 
-    /** Removes what has arrived of a shard until now, and expects a copy. */
+    /** Removes what has arrived of a shard until now, except history files, and expects a copy. */
     Body begin(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
         ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
@@ -107,6 +116,34 @@ final class MigrationTarget {
         }
     }
 
+    /** Logs a hold on history files. Without any it only restarts the timeout. */
+    Body hold(DataInputStream in) throws IOException, InterruptedException {
+        int index = in.readInt();
+        long after = in.readLong();
+        List<RunId> runs = ShardGroupRpcCodec.runs(in);
+        Shard shard = node.engine().shard(index);
+        long[] step = new long[1];
+        node.featureLevel().use(FeatureLevel.HISTORY, true);
+        writer.commit(1L << index, operations -> {
+            var _ = arriving(shard, after);
+            if (!runs.isEmpty()) {
+                operations.execute(index, new ShardControlOperation.Hold(runs));
+            }
+            step[0] = shard.moveStep();
+            lastRequestNanos.set(index, System.nanoTime());
+        });
+        return out -> out.writeLong(step[0]);
+    }
+
+    private ShardPlacement arriving(Shard shard, long step) throws IOException {
+        ShardPlacement current = shard.placement();
+        if (current.state() != State.ARRIVING || shard.moveStep() != step) {
+            throw new IOException(
+                    "group " + node.groups().self() + " has given up this copy of shard " + shard.index());
+        }
+        return current;
+    }
+
     /** Stores the next chunk; can load the chunks, and serve the shard. */
     Body receiveChunk(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
@@ -117,10 +154,7 @@ final class MigrationTarget {
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
         writer.commit(1L << index, operations -> {
-            ShardPlacement current = shard.placement();
-            if (current.state() != State.ARRIVING || shard.moveStep() != after) {
-                throw new IOException("group " + node.groups().self() + " has given up this copy of shard " + index);
-            }
+            ShardPlacement current = arriving(shard, after);
             if (chunk.length() > 0) {
                 operations.execute(index, new ShardControlOperation.Piece(chunk));
             }

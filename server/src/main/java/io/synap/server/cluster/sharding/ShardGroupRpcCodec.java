@@ -1,6 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.tiering.RunId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -71,5 +72,21 @@ public final class ShardGroupRpcCodec {
             texts.put(text(in), text(in));
         }
         return texts;
+    }
+
+    static void writeRuns(DataOutputStream out, List<RunId> runs) throws IOException {
+        out.writeInt(runs.size());
+        for (RunId run : runs) {
+            out.writeLong(run.high());
+            out.writeLong(run.low());
+        }
+    }
+
+    static List<RunId> runs(DataInputStream in) throws IOException {
+        List<RunId> runs = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            runs.add(new RunId(in.readLong(), in.readLong()));
+        }
+        return runs;
     }
 }

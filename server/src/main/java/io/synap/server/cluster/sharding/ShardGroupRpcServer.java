@@ -62,6 +62,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private final ShardLeaderClientFactory clients;
     private final ShardMigrationCommitter writer;
     private final MigrationTarget migrationTarget;
+    private final MigrationFileReceiver files;
     private final ShardMigrationScheduler migrations;
     private final TopologyChangeExecutor changes;
     private final ShardGroupRpcClient rpcClient;
@@ -96,6 +97,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.clients = clients;
         this.writer = new ShardMigrationCommitter(node);
         this.migrationTarget = new MigrationTarget(node, writer);
+        this.files = new MigrationFileReceiver(node, writer);
         this.migrations = new ShardMigrationScheduler(log, writer, clients, threads);
         this.rpcClient = new ShardGroupRpcClient(clients, writer, threads, handlers::put);
         this.changes = new TopologyChangeExecutor(clients, writer, rpcClient.nameLock());
@@ -104,6 +106,9 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         handlers.put(ShardGroupStatus.REQUEST, request -> this::describe);
         handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
         handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
+        handlers.put(MigrationTarget.HOLD, migrationTarget::hold);
+        handlers.put(MigrationFileReceiver.MISSING, files::missing);
+        handlers.put(MigrationFileReceiver.CHUNK, files::receiveChunk);
         handlers.put(MigrationTarget.TAKE_OVER, migrationTarget::takeOver);
         handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
         handlers.put(TopologyChangeExecutor.ADD, changes::add);
@@ -172,6 +177,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 if (node.role() == ReplicationRole.PRIMARY) {
                     resumeMigrations();
                 }
+                files.removeAbandoned();
                 long millis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
                 var _ = changed.tryAcquire(millis, TimeUnit.MILLISECONDS);
             }
@@ -272,7 +278,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         if (handler == null) {
             throw new RpcRefusedException("the version of this group does not know the question '" + kind + "'");
         }
-        if (node.role() != ReplicationRole.PRIMARY) {
+        if (node.role() != ReplicationRole.PRIMARY && !MigrationFileReceiver.REQUESTS.contains(kind)) {
             throw new IOException("this server does not lead its group");
         }
         if (kind.equals(TopologyChangeExecutor.JOIN)) {
@@ -316,5 +322,6 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         } catch (InterruptedException hurried) {
             Thread.currentThread().interrupt();
         }
+        files.close();
     }
 }

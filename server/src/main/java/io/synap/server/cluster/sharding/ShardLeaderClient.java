@@ -44,6 +44,9 @@ public final class ShardLeaderClient implements Closeable {
     private final Duration timeout;
     private @Nullable ShardGroupRpcConnection connection;
 
+    /** The member that is called instead of the leader. */
+    private @Nullable ClusterMember only;
+
     /**
      * @param own the group of this node, whose certificates are used
      * @param number of the group that is meant; other groups refuse the requests
@@ -60,6 +63,13 @@ public final class ShardLeaderClient implements Closeable {
         this.members = members;
         this.list = list;
         this.timeout = timeout;
+    }
+
+    /** Another client, for one member of the same group. The caller closes it. From any thread. */
+    ShardLeaderClient toMember(ClusterMember member) {
+        ShardLeaderClient client = new ShardLeaderClient(own, number, members, list, timeout);
+        client.only = member;
+        return client;
     }
 
     /**
@@ -98,10 +108,22 @@ public final class ShardLeaderClient implements Closeable {
     private ShardGroupRpcConnection connection() throws IOException {
         ShardGroupRpcConnection open = connection;
         if (open == null) {
-            open = connect(members.get());
+            open = only == null ? connect(members.get()) : connect(only);
             connection = open;
         }
         return open;
+    }
+
+    private ShardGroupRpcConnection connect(ClusterMember member) throws IOException {
+        RaftGroupClient group = own.other(List.of(member));
+        try {
+            if (group.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
+                return group.connect(member.name(), timeout);
+            }
+        } catch (IOException | IllegalArgumentException unreachable) { // the latter if it is no member any more
+            throw new IOException("it does not answer; start or remove it", unreachable);
+        }
+        throw new IOException("it has not joined its group");
     }
 
     private ShardGroupRpcConnection connect(List<ClusterMember> known) throws IOException {

@@ -1,5 +1,6 @@
 package io.synap.server.cluster.sharding;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationCodec;
@@ -79,6 +80,29 @@ final class ShardMigrationCommitter {
     /** Returns when a majority has all that was executed until now. */
     void awaitCommitted() throws IOException, InterruptedException {
         await(observeAll());
+    }
+
+    /** Returns when this member, which can be a follower, has applied a step of a shard's migration. */
+    void awaitApplied(int index, long step) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + COMMIT_NANOS_MAX;
+        while (moveStep(index) < step) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException("it lags behind its leader");
+            }
+            synchronized (committed) {
+                committed.wait(CHECK_MILLIS);
+            }
+        }
+    }
+
+    private long moveStep(int index) {
+        Shard shard = node.engine().shard(index);
+        shard.visit();
+        try {
+            return shard.moveStep();
+        } finally {
+            shard.unlock();
+        }
     }
 
     private synchronized long observeAll() {

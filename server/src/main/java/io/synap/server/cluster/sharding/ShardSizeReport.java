@@ -3,6 +3,7 @@ package io.synap.server.cluster.sharding;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
+import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
@@ -21,10 +23,15 @@ import java.util.stream.IntStream;
  * @param pinned the shards that cannot migrate; bit i is shard i
  * @param maxBytes its {@code memory.max}; 0 if there is none
  * @param isUnused whether no shard has ever migrated to it or from it
+ * @param diskBytes the size of each shard's history files
+ * @param spareDiskBytes what history may still take of the leader's disk
  */
-public record ShardSizeReport(List<Long> bytes, long pinned, long maxBytes, boolean isUnused) {
+public record ShardSizeReport(
+        List<Long> bytes, long pinned, long maxBytes, boolean isUnused, List<Long> diskBytes, long spareDiskBytes) {
 
     static final String REQUEST = "shard sizes";
+
+    private static final List<Long> NO_HISTORY = Collections.nCopies(HashSlots.SHARDS, 0L);
 
     /** A pooled connection can lead to a former leader. */
     private static final long RETRY_MILLIS_MAX = 1_000;
@@ -34,7 +41,7 @@ public record ShardSizeReport(List<Long> bytes, long pinned, long maxBytes, bool
             throws IOException, InterruptedException {
         if (status.featureLevel() < FeatureLevel.REBALANCE) {
             long mean = status.usedBytes() / Math.max(1, status.moves().size());
-            return new ShardSizeReport(Collections.nCopies(HashSlots.SHARDS, mean), 0, 0, false);
+            return new ShardSizeReport(Collections.nCopies(HashSlots.SHARDS, mean), 0, 0, false, NO_HISTORY, 0);
         }
         return fetch(rpc, group);
     }
@@ -47,11 +54,22 @@ public record ShardSizeReport(List<Long> bytes, long pinned, long maxBytes, bool
         } catch (SynapException unavailable) {
             throw new IOException(unavailable.getMessage(), unavailable);
         }
+        List<Long> bytes = readSizes(in);
+        long pinned = in.readLong();
+        long maxBytes = in.readLong();
+        boolean isUnused = in.readBoolean();
+        // A version without history ends here.
+        return in.available() == 0
+                ? new ShardSizeReport(bytes, pinned, maxBytes, isUnused, NO_HISTORY, 0)
+                : new ShardSizeReport(bytes, pinned, maxBytes, isUnused, readSizes(in), in.readLong());
+    }
+
+    private static List<Long> readSizes(DataInputStream in) throws IOException {
         List<Long> bytes = new ArrayList<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             bytes.add(in.readLong());
         }
-        return new ShardSizeReport(bytes, in.readLong(), in.readLong(), in.readBoolean());
+        return bytes;
     }
 
     static ShardSizeReport measure(DataNode node, ShardMigrationCommitter writer)
@@ -67,7 +85,14 @@ public record ShardSizeReport(List<Long> bytes, long pinned, long maxBytes, bool
         });
         boolean isUnused = IntStream.range(0, HashSlots.SHARDS)
                 .allMatch(index -> node.engine().shard(index).placement().moves() == 0);
-        return new ShardSizeReport(bytes, pinned[0], node.budget().maxBytes(), isUnused);
+        FileRunStore store = Objects.requireNonNull(node.history().store(), "a member has persistence");
+        List<Long> diskBytes = IntStream.range(0, HashSlots.SHARDS)
+                .mapToObj(index -> MigrationFileSender.runsOf(node.engine().shard(index)).stream()
+                        .mapToLong(store::fileBytes)
+                        .sum())
+                .toList();
+        return new ShardSizeReport(
+                bytes, pinned[0], node.budget().maxBytes(), isUnused, diskBytes, store.spareDiskBytes());
     }
 
     void writeTo(DataOutputStream out) throws IOException {
@@ -77,5 +102,9 @@ public record ShardSizeReport(List<Long> bytes, long pinned, long maxBytes, bool
         out.writeLong(pinned);
         out.writeLong(maxBytes);
         out.writeBoolean(isUnused);
+        for (long each : diskBytes) {
+            out.writeLong(each);
+        }
+        out.writeLong(spareDiskBytes);
     }
 }

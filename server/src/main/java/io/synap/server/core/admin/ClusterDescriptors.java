@@ -76,15 +76,18 @@ public final class ClusterDescriptors {
             "GroupShare",
             GROUP,
             integer("shards", "The number of its shards when the plan was made."),
-            integer("bytes", "Their size."),
+            integer("bytes", "Their memory."),
+            integer("disk_bytes", "Their history files."),
             integer("planned_shards", "The number of its shards after the plan."),
-            integer("planned_bytes", "Their size."));
+            integer("planned_bytes", "Their memory."),
+            integer("planned_disk_bytes", "Their history files."));
     private static final FieldSchema SHARD_MOVE = type(
             "ShardMove",
             integer("shard", "The number of the shard."),
             integer("from", "The group that had it."),
             integer("to", "The group that gets it."),
-            integer("bytes", "Its size when the plan was made."),
+            integer("bytes", "Its memory when the plan was made."),
+            integer("disk_bytes", "Its history files."),
             string("state", "The state of the migration.").oneOf("pending", "done", "failed"),
             optional(string("reason", "Why it has failed.")));
     private static final FieldSchema REBALANCE = type(
@@ -95,9 +98,11 @@ public final class ClusterDescriptors {
             flag("automatic", "Whether a joining group has started it."),
             flag("even", "Whether the groups are as even as the sizes of the shards allow, after the plan."),
             integer("moved", "The number of shards that have migrated."),
-            integer("moved_bytes", "Their size."),
+            integer("moved_bytes", "Their memory."),
+            integer("moved_disk_bytes", "Their history files."),
             integer("pending", "The number of shards that have not migrated yet."),
-            integer("pending_bytes", "Their size."),
+            integer("pending_bytes", "Their memory."),
+            integer("pending_disk_bytes", "Their history files."),
             string("waits_for", "Why it makes no progress at present; otherwise empty."),
             WITHOUT,
             array("obstacles", JsonType.STRING, "Why the groups cannot become more even."),

@@ -20,8 +20,10 @@ final class RebalanceResultWriter {
         out.name("even").flag(rebalance.isEven());
         out.name("moved").number(plan.moves(MoveState.DONE).size());
         out.name("moved_bytes").number(plan.bytes(MoveState.DONE));
+        out.name("moved_disk_bytes").number(plan.diskBytes(MoveState.DONE));
         out.name("pending").number(plan.moves(MoveState.PENDING).size());
         out.name("pending_bytes").number(plan.bytes(MoveState.PENDING));
+        out.name("pending_disk_bytes").number(plan.diskBytes(MoveState.PENDING));
         out.name("waits_for").text(rebalance.waitsFor());
         out.name("without").beginArray();
         for (int group : rebalance.without()) {
@@ -42,6 +44,8 @@ final class RebalanceResultWriter {
         out.name("bytes").number(share.bytes());
         out.name("planned_shards").number(share.plannedShards());
         out.name("planned_bytes").number(share.plannedBytes());
+        out.name("disk_bytes").number(share.diskBytes());
+        out.name("planned_disk_bytes").number(share.plannedDiskBytes());
         out.endObject();
     }
 
@@ -50,6 +54,7 @@ final class RebalanceResultWriter {
         out.name("from").number(move.from());
         out.name("to").number(move.to());
         out.name("bytes").number(move.bytes());
+        out.name("disk_bytes").number(move.diskBytes());
         out.name("state").text(move.state().name().toLowerCase(Locale.ROOT));
         if (move.state() == MoveState.FAILED) {
             out.name("reason").text(move.reason());

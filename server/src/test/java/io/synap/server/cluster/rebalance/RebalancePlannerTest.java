@@ -34,12 +34,12 @@ class RebalancePlannerTest {
     }
 
     private static List<Shard> shards(IntUnaryOperator group, IntToLongFunction bytes) {
-        return shards(index -> new Shard(index, group.applyAsInt(index), bytes.applyAsLong(index), false));
+        return shards(index -> new Shard(index, group.applyAsInt(index), bytes.applyAsLong(index), false, 0));
     }
 
     private static List<Group> groups(int count) {
         return IntStream.rangeClosed(1, count)
-                .mapToObj(number -> new Group(number, LEVEL, 0, 0))
+                .mapToObj(number -> new Group(number, LEVEL, 0, 0, 0))
                 .toList();
     }
 
@@ -54,7 +54,8 @@ class RebalancePlannerTest {
                         each.index(),
                         targets.getOrDefault(each.index(), each.group()),
                         resize.applyAsLong(each.bytes()),
-                        each.isPinned()))
+                        each.isPinned(),
+                        0))
                 .toList();
     }
 
@@ -111,18 +112,18 @@ class RebalancePlannerTest {
 
     @Test
     void othersMoveInsteadOfPinnedShards() {
-        RebalancePlan few = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 10)));
+        RebalancePlan few = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 10, 0)));
         assertThat(few.moves()).hasSize(10);
         assertThat(few.obstacles()).singleElement().asString().contains("group 1 has shards that cannot migrate");
 
-        RebalancePlan enough = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 40)));
+        RebalancePlan enough = plan(groups(2), shards(index -> new Shard(index, 1, MB, index >= 40, 0)));
         assertThat(enough.moves()).hasSize(32);
         assertThat(enough.obstacles()).isEmpty();
     }
 
     @Test
     void targetKeepsATenthOfItsMemoryUnlessTheSourceLeaves() {
-        List<Group> groups = List.of(new Group(1, LEVEL, 64 * MB, 0), new Group(2, LEVEL, 0, 20 * MB + 1));
+        List<Group> groups = List.of(new Group(1, LEVEL, 64 * MB, 0, 0), new Group(2, LEVEL, 0, 20 * MB + 1, 0));
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));
         assertThat(plan.moves()).hasSize(18);
         assertThat(plan.obstacles()).containsExactly("group 2 has no memory for further shards (memory.max)");
@@ -131,7 +132,7 @@ class RebalancePlannerTest {
 
     @Test
     void groupWithALowerFeatureLevelGivesShardsAndGetsNone() {
-        List<Group> groups = List.of(new Group(1, LEVEL, 0, 0), new Group(2, 3, 0, 0));
+        List<Group> groups = List.of(new Group(1, LEVEL, 0, 0, 0), new Group(2, 3, 0, 0, 0));
         assertThat(plan(groups, shards(_ -> 2, _ -> MB)).moves()).hasSize(32);
         RebalancePlan plan = plan(groups, shards(_ -> 1, _ -> MB));
         assertThat(plan.moves()).isEmpty();
@@ -185,14 +186,16 @@ class RebalancePlannerTest {
                     index,
                     1 + random.nextInt(1 + random.nextInt(count)),
                     random.nextLong(1L << random.nextInt(bits)),
-                    random.nextInt(10) == 0));
+                    random.nextInt(10) == 0,
+                    0));
             boolean hasLimits = random.nextBoolean();
             List<Group> groups = IntStream.rangeClosed(1, count)
                     .mapToObj(number -> new Group(
                             number,
                             random.nextInt(8) == 0 ? 3 : LEVEL,
                             bytesOf(shards, number),
-                            hasLimits ? random.nextLong(1L << bits) : 0))
+                            hasLimits ? random.nextLong(1L << bits) : 0,
+                            0))
                     .toList();
             Integer[] without = IntStream.rangeClosed(2, count)
                     .filter(_ -> random.nextInt(5) == 0)
@@ -231,7 +234,7 @@ class RebalancePlannerTest {
             arrived[move.to()] += move.bytes();
             assertThat(shards.get(move.shard()))
                     .as(name)
-                    .isEqualTo(new Shard(move.shard(), move.from(), move.bytes(), false));
+                    .isEqualTo(new Shard(move.shard(), move.from(), move.bytes(), false, 0));
             assertThat(move.to()).as(name).isNotEqualTo(move.from());
             assertThat(without).as(name).doesNotContain(move.to());
             assertThat(target.featureLevel())
