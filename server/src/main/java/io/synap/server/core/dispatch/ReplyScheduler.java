@@ -12,6 +12,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.node.DataNode;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotencySequencer;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
@@ -208,6 +209,11 @@ public final class ReplyScheduler {
      * Between two parts the reply counts as memory of requests, and fails if there is not enough.
      */
     public void defer(PendingReply reply, SlicedReplyWriter slice) {
+        defer(reply, slice, null);
+    }
+
+    /** @param miss what the next slice waits for */
+    private void defer(PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException miss) {
         noteSlice(reply);
         int size = reply.out().size();
         // The array of an output is up to twice as large as its content.
@@ -223,7 +229,9 @@ public final class ReplyScheduler {
             runSlice(reply, slice);
         };
         if (held > 0 && reply.isMemoryShort()) {
-            pollMemory(reply, next);
+            pollMemory(reply, miss == null ? next : () -> miss.whenFree(loop, next));
+        } else if (miss != null) {
+            miss.whenFree(loop, next);
         } else {
             nextTurn(next);
         }
@@ -255,6 +263,9 @@ public final class ReplyScheduler {
             if (waits(reply, waited -> runSlice(waited, slice))) {
                 return;
             }
+        } catch (HistoryMissException miss) {
+            defer(reply, slice, miss);
+            return;
         } catch (ShardBusyException busy) {
             if (waits(
                     reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
@@ -410,7 +421,7 @@ public final class ReplyScheduler {
         return false;
     }
 
-    /** Lets a reply wait for a script that holds its shard; false if it may not. The reply is an error then. */
+    /** Lets a reply wait for a script that holds its shard, or for history; false if it may not. The reply is an error then. */
     private boolean waits(
             PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
         if (!mustComplete && (busy.isOverdue() || access.hasChanged())) {
@@ -418,6 +429,14 @@ public final class ReplyScheduler {
             return false;
         }
         noteSlice(reply);
+        if (busy instanceof HistoryMissException) {
+            reply.awaitsHistory(true);
+            busy.whenFree(loop, () -> {
+                reply.awaitsHistory(false);
+                resume.accept(reply);
+            });
+            return true;
+        }
         reply.awaitsLogCapacity(true);
         busy.retry(
                 timers,

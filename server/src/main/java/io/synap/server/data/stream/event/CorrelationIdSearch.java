@@ -10,6 +10,7 @@ import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.value.JsonResultEncoder;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
@@ -124,7 +125,11 @@ public final class CorrelationIdSearch {
         @Override
         public boolean write(ResultEncoder out) {
             for (int step = 0; step < TURN_STEPS; step++) {
-                step();
+                try {
+                    step();
+                } catch (HistoryMissException miss) {
+                    return miss.endTurn(step > 0);
+                }
                 steps++;
                 if (away && shard == startShard) {
                     store.access().ensureServed(1L << shard);
@@ -174,7 +179,9 @@ public final class CorrelationIdSearch {
                 }
                 ShardStreamStore space = open.streams();
                 store.batch().begin(space, most, SLICE_BYTES);
-                return space.correlated(id.address(), id.length(), place, most, this::take);
+                return store.access()
+                        .historyReader()
+                        .slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
             } finally {
                 store.access().close();
             }

@@ -1,0 +1,230 @@
+package io.synap.server.data.stream;
+
+import static io.synap.server.data.stream.UncachedHistoryServer.entries;
+import static io.synap.server.data.stream.UncachedHistoryServer.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.ClientOptions;
+import io.synap.client.SynapClient;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.Value;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.cluster.sharding.ShardGroupCluster;
+import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.RespClient;
+import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.transport.mcp.McpClient;
+import io.synap.server.transport.resp.RawRespConnection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sealed events in transactions, in commands on whole rooms, and beside other clients. */
+class HistoryReadsTest extends SealedRoomFixture {
+    private static List<?> exec(String... commands) throws IOException {
+        RespClient client = server.connect();
+        client.call("MULTI");
+        for (String each : commands) {
+            assertThat(client.call(each.split(" ", -1))).isEqualTo("QUEUED");
+        }
+        return list(client.call("EXEC"));
+    }
+
+    @Test
+    void transactionIsRepeatedUntilItsFirstChange() throws IOException {
+        assertThat(exec("XRANGE r - + COUNT 1", "XRANGE r - +", "INCR n"))
+                .isEqualTo(List.of(entries(0, 1), entries(0, EVENTS), 1L));
+        server.call("COPY r r DB 1");
+        assertThat(exec("GET n", "SELECT 1", "XRANGE r - + COUNT 1")).isEqualTo(List.of("1", "OK", entries(0, 1)));
+        assertThat(server.eval("local ok, events = pcall(redis.call, 'XRANGE', 'r', '300', '300')"
+                        + " return {events, redis.call('INCR', 'n')}"))
+                .isEqualTo(List.of(entries(299, 300), 2L));
+        JsonNode reply = server.ask("POST /command {'command':'transaction.run','payload':{'commands':["
+                + "{'command':'redis.call','payload':{'args':['XRANGE','r','9','9']}},"
+                + "{'command':'kv.incr','payload':{'key':'n'}}]}}");
+        assertThat(reply.toString()).contains(value(8));
+        assertThat(server.call("GET n")).isEqualTo("3");
+    }
+
+    @Test
+    void transactionRefusesSealedEventsAfterAChangeWhateverTheCacheHolds() throws IOException {
+        server.store().change(new RunStoreOptions(8 << 20, 0));
+        try {
+            server.call("XRANGE r - +");
+            for (String change : List.of("INCR n", "PUBLISH channel message", "CLIENT SETNAME name")) {
+                List<?> replies = exec(change, "XRANGE r - + COUNT 1", "XREVRANGE r + - COUNT 1");
+                assertThat(error(replies.get(1))).contains("cannot read sealed events after");
+                assertThat(replies.get(2)).isEqualTo(entries(EVENTS - 1, EVENTS));
+            }
+            assertThat(error(server.eval("redis.call('INCR', 'n') return redis.call('XRANGE', 'r', '1', '1')")))
+                    .contains("cannot read sealed events after");
+            assertThat(server.call("GET n")).isEqualTo("2");
+        } finally {
+            UncachedHistoryServer.dropCache(server.node());
+        }
+    }
+
+    @Test
+    void roomIsDumpedCopiedRenamedAndMovedWithItsHistory() throws IOException {
+        assertThat((Long) server.call("MEMORY USAGE r")).isLessThan(EVENTS * 1000L / 2);
+        try (var raw = new RawRespConnection(server.server.respPort())) {
+            String dump = raw.call("DUMP", "r");
+            assertThat(raw.call("RESTORE", "restored", "0", dump.substring(dump.indexOf('\n') + 1, dump.length() - 2)))
+                    .isEqualTo("+OK\r\n");
+        }
+        assertThat(server.call("COPY r copy")).isEqualTo(1L);
+        assertThat(server.call("RENAME r renamed")).isEqualTo("OK");
+        assertThat(server.call("MOVE renamed 1")).isEqualTo(1L);
+        assertThat(exec("XRANGE restored - +", "XRANGE copy - +", "SELECT 1", "XRANGE renamed - +"))
+                .isEqualTo(List.of(entries(0, EVENTS), entries(0, EVENTS), "OK", entries(0, EVENTS)));
+    }
+
+    @Test
+    void sealingIsNoChangeForClients() throws Exception {
+        UncachedHistoryServer.append(server.connect(), "late", 0, 600);
+        server.call("CONFIG SET notify-keyspace-events KA");
+        server.store().change(new RunStoreOptions(0, Long.MAX_VALUE / 2));
+        server.call("SGETORCREATE late MEMORYBYTES 1");
+        server.call("XDEL r 1-0");
+        String cursor = server.ask("GET /changes").at("/metadata/cursor").asText();
+        RespClient notified = server.send("PSUBSCRIBE __keyspace@0__:*");
+        notified.receive();
+        RespClient watcher = server.connect();
+        watcher.call("WATCH", "late", "r");
+        try (var tracking = new RawRespConnection(server.server.respPort())) {
+            tracking.call("HELLO", "3");
+            tracking.call("CLIENT", "TRACKING", "ON");
+            tracking.call("XLEN", "late");
+            tracking.call("XLEN", "r");
+            long seals = server.node().history().sealer().seals();
+            UncachedHistoryServer.dropCache(server.node());
+            Eventually.until(() -> server.node().history().sealer().seals() > seals);
+            assertThat(server.reseal("r")).isTrue();
+            assertThat(tracking.call("PING")).isEqualTo("+PONG\r\n");
+        }
+        watcher.call("MULTI");
+        watcher.call("XADD", "late", "*", "a", "b");
+        assertThat((List<?>) watcher.call("EXEC")).hasSize(1);
+        assertThat((List<?>) notified.receive()).last().isEqualTo("xadd");
+        assertThat(server.ask("GET /changes?wait_ms=60000&cursor=" + cursor).findValuesAsText("operation"))
+                .containsExactly("appended");
+    }
+
+    @Test
+    void readerContinuesWhileItsFilesAreReplacedAndDeleted() throws Exception {
+        RespClient reader = server.connect();
+        int removed = 8;
+        CompletableFuture<Void> reseals = inBackground(() -> {
+            for (int offset = 0; offset < removed; offset++) {
+                server.call("XDEL r " + UncachedHistoryServer.id(offset));
+                Eventually.until(() -> server.reseal("r"));
+                server.call("SAVE");
+            }
+        });
+        while (!reseals.isDone()) {
+            assertThat(reader.call("XRANGE", "r", UncachedHistoryServer.id(removed), "+"))
+                    .isEqualTo(entries(removed, EVENTS));
+        }
+        reseals.join();
+    }
+
+    @Test
+    void grantOnOneRoomGivesItsHistoryAndNoOther(@TempDir Path folder) throws IOException {
+        try (var own = new UncachedHistoryServer(folder)) {
+            own.fill("mine", EVENTS);
+            own.fill("theirs", EVENTS);
+            assertThat(own.call("ACL SETUSER ann on >a-long-password ~mine +@read"))
+                    .isEqualTo("OK");
+            RespClient ann = own.connect();
+            assertThat(ann.call("AUTH", "ann", "a-long-password")).isEqualTo("OK");
+            assertThat(ann.call("XRANGE", "mine", "-", "+")).isEqualTo(entries(0, EVENTS));
+            long misses = own.store().stats().cacheMisses();
+            assertThat(error(ann.call("XRANGE", "theirs", "-", "+"))).startsWith("NOPERM");
+            assertThat(error(ann.call("XREAD", "STREAMS", "mine", "theirs", "0", "0")))
+                    .startsWith("NOPERM");
+            assertThat(own.store().stats().cacheMisses()).isEqualTo(misses);
+
+            // Its server closes while this load hangs.
+            var stall = own.stall();
+            ann.send("XRANGE", "mine", "-", "+");
+            ann.flush();
+            stall.awaitLoad();
+        }
+    }
+
+    @Test
+    void modelReadsSealedEvents() {
+        JsonNode reply = McpClient.at(TestServer.httpPort(server.server))
+                .ask("tools/call", Map.of("name", "room_get_event", "arguments", Map.of("room", "r", "offset", 7)));
+        assertThat(reply.toString()).contains(value(7).substring(0, 50));
+    }
+
+    @Test
+    void readersFromTheStartMissNothingWhileEventsAreAppendedSealedAndTrimmed() throws Exception {
+        int total = 5000;
+        server.call("XGROUP CREATE r g 0");
+        List<CompletableFuture<Void>> readers = new ArrayList<>();
+        AtomicIntegerArray positions = new AtomicIntegerArray(5);
+        for (int i = 0; i < positions.length() - 1; i++) {
+            int number = i;
+            JsonWebSocketClient socket = server.socket();
+            socket.ask("stream.subscribe", "{'room':'r','from':'first'}");
+            readers.add(inBackground(() -> {
+                for (int offset = 0; offset < total; positions.set(number, ++offset)) {
+                    assertEvents(socket, offset, offset + 1);
+                }
+            }));
+        }
+        RespClient consumer = server.connect();
+        readers.add(inBackground(() -> {
+            for (int offset = 0; offset < total; positions.set(positions.length() - 1, offset)) {
+                List<?> rooms = list(consumer.call("XREADGROUP GROUP g c COUNT 50 BLOCK 0 NOACK STREAMS r >".split(" ", -1)));
+                List<?> events = (List<?>) ((List<?>) rooms.getFirst()).getLast();
+                assertThat(events).isEqualTo(entries(offset, offset + events.size()));
+                offset += events.size();
+            }
+        }));
+        RespClient writer = server.connect();
+        for (int offset = EVENTS; offset < total; offset += 430) {
+            UncachedHistoryServer.append(writer, "r", offset, offset + 430);
+            int read = IntStream.range(0, positions.length())
+                    .map(positions::get)
+                    .min()
+                    .orElseThrow();
+            writer.call("XTRIM", "r", "MINID", UncachedHistoryServer.id(read));
+        }
+        readers.forEach(CompletableFuture::join);
+    }
+
+    private static CompletableFuture<Void> inBackground(Executable work) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        Thread.startVirtualThread(() -> {
+            try {
+                work.execute();
+                done.complete(null);
+            } catch (Throwable failure) {
+                done.completeExceptionally(failure);
+            }
+        });
+        return done;
+    }
+}
