@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.replication.NodePersistence;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.DelayedQuorum;
@@ -56,7 +57,11 @@ public final class TestServer {
     }
 
     public static OperationLog log(SynapServer server) {
-        return Objects.requireNonNull(server.storage().persistence()).log();
+        return persistence(server).log();
+    }
+
+    public static NodePersistence persistence(SynapServer server) {
+        return Objects.requireNonNull(server.storage().persistence());
     }
 
     public static SynapServer start(SynapConfig config, Clock clock) throws IOException {

@@ -131,6 +131,19 @@ class RebalancePlannerTest {
     }
 
     @Test
+    void historyCountsASixteenthAndNeedsDiskSpace() {
+        List<Shard> shards = shards(index -> new Shard(index, 1 + index / 32, MB, false, index < 32 ? 32 * MB : 0));
+        Group source = new Group(1, LEVEL, 0, 0, 0);
+        RebalancePlan plan = plan(List.of(source, new Group(2, LEVEL, 0, 0, 1024 * MB)), shards);
+        assertThat(plan.moves()).hasSize(11).allMatch(move -> move.bytes() == MB && move.diskBytes() == 32 * MB);
+        assertThat(plan.shares().getLast().plannedDiskBytes()).isEqualTo(11 * 32 * MB);
+
+        RebalancePlan full = plan(List.of(source, new Group(2, LEVEL, 0, 0, 100 * MB)), shards);
+        assertThat(full.moves()).hasSize(2);
+        assertThat(full.obstacles()).containsExactly("group 2 has no disk space for further history");
+    }
+
+    @Test
     void groupWithALowerFeatureLevelGivesShardsAndGetsNone() {
         List<Group> groups = List.of(new Group(1, LEVEL, 0, 0, 0), new Group(2, 3, 0, 0, 0));
         assertThat(plan(groups, shards(_ -> 2, _ -> MB)).moves()).hasSize(32);

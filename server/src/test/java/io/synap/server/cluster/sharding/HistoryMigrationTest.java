@@ -1,0 +1,300 @@
+package io.synap.server.cluster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.tiering.RunId;
+import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.server.Eventually;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Shards with sealed events migrate between two groups. Event n of a room has the id n-1. */
+@Timeout(180)
+class HistoryMigrationTest {
+    private static final String ROOM = "orders";
+    private static final String GROUP = "/streams/orders/groups/billing";
+
+    /** Such a file needs two chunks. */
+    private static final int RUN_EVENTS = 12;
+
+    private final Map<String, Integer> appended = new ConcurrentHashMap<>();
+    private Path folder;
+    private TwoGroupCluster groups;
+
+    @BeforeEach
+    void start(@TempDir Path temporary) throws IOException {
+        folder = temporary;
+        groups = new TwoGroupCluster(folder).join();
+    }
+
+    @AfterEach
+    void stop() {
+        groups.close();
+    }
+
+    @Test
+    @Tag("ci")
+    void roomMovesUnderAppendsWithItsCursorsAndDeadLetters() {
+        createWithFiles(ROOM, 3);
+        var _ = groups.json(1, "PUT", GROUP, "{'from':'first'}");
+        String receipt = receive(1).get("receipt").asText();
+        var _ = groups.json(1, "POST", GROUP + "/reject", "{'receipts':['" + receipt + "']}");
+        // Only the dead letter refers to the first file.
+        assertThat(groups.call(1, "XGROUP", "SETID", ROOM, "billing", "20-1")).isEqualTo("OK");
+        assertThat(groups.call(1, "XTRIM", ROOM, "MINID", "20")).isEqualTo(20L);
+        once(probe(2)::beforeFileChunk, () -> sealFile(ROOM));
+        once(probe(2)::beforePiece, () -> sealFile(ROOM));
+
+        groups.move(ROOM, 2);
+
+        assertThat(appended).containsEntry(ROOM, 5 * RUN_EVENTS);
+        assertReads(2, ROOM, 20);
+        assertThat(receive(2).toString()).contains(value(21));
+        assertThat(groups.json(2, "GET", GROUP + "/dead-letters", "").toString())
+                .contains(value(0));
+        awaitNoFiles(1);
+    }
+
+    @Test
+    @Tag("nightly")
+    void shardReturnsWithTheFilesThatItsGroupStillHasAndSurvivesARestart() throws IOException {
+        createWithFiles(ROOM, 3);
+        groups.move(ROOM, 2);
+        AtomicInteger chunks = new AtomicInteger();
+        probe(1).beforeFileChunk(chunks::incrementAndGet);
+        once(probe(1)::beforePiece, probe(1)::snapshotTwice);
+
+        groups.move(ROOM, 1);
+
+        assertThat(chunks).hasValue(0);
+        awaitNoFiles(2);
+        probe(1).snapshotTwice();
+        restart(1);
+        assertReads(1, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void partitionOfATopicMovesWithItsHistory() {
+        var _ = groups.json(1, "POST", "/topics/clicks", "{'num_partitions':2,'retention':{'memory_bytes':1}}");
+        sealFile("clicks/0");
+        sealFile("clicks/1");
+        once(probe(2)::beforePiece, () -> sealFile("clicks/1"));
+
+        groups.move("clicks/1", 2);
+
+        assertReads(1, "clicks/0", 0);
+        assertReads(2, "clicks/1", 0);
+        assertThat(groups.json(1, "GET", "/topics/clicks/partitions/1/events?limit=1", "")
+                        .toString())
+                .contains(value(0));
+    }
+
+    @Test
+    @Tag("nightly")
+    void roomThatIsRenamedIntoTheShardDuringTheMoveBringsItsFiles() {
+        createWithFiles("other", 2);
+        once(
+                probe(2)::beforePiece,
+                () -> assertThat(groups.call(1, "RENAME", "other", ROOM)).isEqualTo("OK"));
+        appended.put(ROOM, 2 * RUN_EVENTS);
+
+        groups.move(ROOM, 2);
+
+        assertReads(2, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void interruptedMoveResumesAfterSnapshotsAndRestartsOfTheTarget() throws IOException {
+        createWithFiles(ROOM, 3);
+        once(probe(2)::beforePiece, () -> {
+            throw MigrationProbe.refusal();
+        });
+        assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
+        List<RunId> files = probe(2).store().stored();
+        for (int round = 0; round < 2; round++) {
+            restart(2);
+            probe(2).snapshotTwice();
+            assertThat(probe(2).store().reclaimableBytes()).isZero();
+            assertThat(probe(2).store().stored()).isNotEmpty().hasSameElementsAs(files);
+        }
+        AtomicInteger chunks = new AtomicInteger();
+        probe(2).beforeFileChunk(chunks::incrementAndGet);
+
+        groups.move(ROOM, 2);
+
+        assertThat(chunks).hasValue(0);
+        assertReads(2, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void abortedMoveLeavesNoFiles() {
+        createWithFiles(ROOM, 3);
+        probe(2).beforeFileChunk(() -> {
+            if (probe(2).store().stored().size() == 1
+                    && MigrationProbe.files(folder.resolve("group2")).size() == 2) {
+                throw MigrationProbe.refusal();
+            }
+        });
+        assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
+        assertThat(MigrationProbe.files(folder.resolve("group2")))
+                .as("a whole file and a partial one")
+                .hasSize(2);
+
+        probe(2).expireTimeouts();
+
+        Eventually.until(() -> placement(2).state() == ShardPlacement.State.AWAY);
+        awaitNoFiles(2);
+        assertReads(1, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void targetWithoutDiskSpaceOrFeatureLevelIsRefusedBeforeAnythingChanges() {
+        createWithFiles(ROOM, 1);
+        ShardPlacement before = placement(2);
+        probe(2).store().change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("n1 of group 2", "disk_reserve_bytes");
+        groups.move("without history", 2);
+
+        probe(2).store().change(RunStoreOptions.defaults());
+        probe(2).reportLevel(6);
+        assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("does not have feature level 7");
+
+        assertThat(placement(2)).isEqualTo(before);
+        assertThat(MigrationProbe.files(folder.resolve("group2"))).isEmpty();
+        assertReads(1, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
+    void shardWithADamagedFileStays() throws IOException {
+        createWithFiles(ROOM, 1);
+        Path file = MigrationProbe.files(folder.resolve("group1")).getFirst();
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(file, bytes);
+
+        assertThat(groups.tryMove(ROOM, 2))
+                .startsWith("409")
+                .contains(file.getFileName().toString());
+
+        assertThat(placement(1).state()).isEqualTo(ShardPlacement.State.SERVED);
+    }
+
+    @Test
+    @Tag("nightly")
+    void rebalanceShowsAndMovesTheFiles() {
+        createWithFiles(ROOM, 2);
+        long diskBytes = probe(1).store().stats().diskBytes();
+        JsonNode plan = groups.json(1, "POST", "/cluster/rebalance", "{'without':[1],'dry_run':true}");
+        assertThat(plan.get("pending_disk_bytes").asLong()).isEqualTo(diskBytes);
+        assertThat(plan.at("/groups/0/disk_bytes").asLong()).isEqualTo(diskBytes);
+        assertThat(plan.at("/groups/1/planned_disk_bytes").asLong()).isEqualTo(diskBytes);
+
+        var _ = groups.json(1, "POST", "/cluster/rebalance", "{'without':[1]}");
+
+        Eventually.untilAskingRarely(() -> groups.json(2, "GET", "/cluster/rebalance", "")
+                        .get("moved_disk_bytes")
+                        .asLong()
+                == diskBytes);
+        assertReads(2, ROOM, 0);
+    }
+
+    private static void once(Consumer<MigrationProbe.Action> point, MigrationProbe.Action action) {
+        AtomicBoolean isDone = new AtomicBoolean();
+        point.accept(() -> {
+            if (!isDone.getAndSet(true)) {
+                action.run();
+            }
+        });
+    }
+
+    private MigrationProbe probe(int group) {
+        return new MigrationProbe(groups.server(group));
+    }
+
+    private ShardPlacement placement(int group) {
+        return groups.node(group)
+                .engine()
+                .shard(ShardGroupCluster.shardOf(ROOM))
+                .placement();
+    }
+
+    private void restart(int group) throws IOException {
+        groups.stop(group);
+        groups.start(group);
+        groups.awaitLeader(group);
+        groups.awaitKnown();
+    }
+
+    /** It cannot be compressed. */
+    private static String value(int number) {
+        byte[] bytes = new byte[48 << 10];
+        new Random(number).nextBytes(bytes);
+        return Base64.getUrlEncoder().encodeToString(bytes);
+    }
+
+    private void createWithFiles(String room, int files) {
+        for (int i = 0; i < files; i++) {
+            sealFile(room);
+        }
+    }
+
+    /** Appends events in group 1, and waits until they are sealed together. */
+    private void sealFile(String room) {
+        assertThat(groups.call(1, "SGETORCREATE", room, "MEMORYBYTES", "1000000000"))
+                .isIn("OK", "CREATED", "EXISTS");
+        int first = appended.merge(room, RUN_EVENTS, Integer::sum) - RUN_EVENTS;
+        for (int number = first; number < first + RUN_EVENTS; number++) {
+            assertThat(groups.call(1, "XADD", room, number + "-1", "data", value(number)))
+                    .isEqualTo(number + "-1");
+        }
+        int before = probe(1).store().referenced().size();
+        assertThat(groups.call(1, "SGETORCREATE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
+        Eventually.until(() -> probe(1).store().referenced().size() > before
+                && probe(1).store().unwrittenBytes() == 0);
+    }
+
+    private JsonNode receive(int group) {
+        return groups.json(group, "POST", GROUP + "/receive", "{'consumer':'c','limit':1}")
+                .at("/data/0");
+    }
+
+    private void assertReads(int group, String room, int first) {
+        int end = appended.getOrDefault(room, 0);
+        assertThat(groups.call(group, "XLEN", room)).isEqualTo((long) end - first);
+        for (int number = first; number < end; number++) {
+            String id = number + "-1";
+            Object reply = groups.call(group, "XRANGE", room, id, id);
+            assertThat(List.of(List.of(id, List.of("data", value(number)))).equals(reply))
+                    .as("event %s is %.200s", id, reply)
+                    .isTrue();
+        }
+    }
+
+    private void awaitNoFiles(int group) {
+        probe(group).snapshotTwice();
+        Eventually.until(
+                () -> MigrationProbe.files(folder.resolve("group" + group)).isEmpty());
+    }
+}
