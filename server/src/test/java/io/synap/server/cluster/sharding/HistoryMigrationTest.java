@@ -67,7 +67,7 @@ class HistoryMigrationTest {
         assertThat(appended).containsEntry(ROOM, 5 * RUN_EVENTS);
         assertReads(2, ROOM, 20);
         assertThat(receive(2).toString()).contains(value(21));
-        assertThat(groups.json(2, "GET", GROUP + "/dead-letters", "").toString())
+        assertThat(groups.json(2, "GET", GROUP + "/dead-letters/0", "").toString())
                 .contains(value(0));
         awaitNoFiles(1);
     }
