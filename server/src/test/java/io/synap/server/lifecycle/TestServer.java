@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.replication.NodePersistence;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.DelayedQuorum;
@@ -56,7 +57,11 @@ public final class TestServer {
     }
 
     public static OperationLog log(SynapServer server) {
-        return Objects.requireNonNull(server.storage().persistence()).log();
+        return persistence(server).log();
+    }
+
+    public static NodePersistence persistence(SynapServer server) {
+        return Objects.requireNonNull(server.storage().persistence());
     }
 
     public static SynapServer start(SynapConfig config, Clock clock) throws IOException {
@@ -101,7 +106,7 @@ public final class TestServer {
                 clock,
                 rules,
                 tracing,
-                (config, group, storage, copies, telemetry, ports, restart, features) -> {
+                ClusterStrategy.joining((config, group, storage, copies, telemetry, ports, restart, features) -> {
                     ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
                     DataNode node = storage.node();
                     // As a member does, see Membership.
@@ -113,6 +118,6 @@ public final class TestServer {
                     node.featureLevel().confirm(FeatureLevel.MAX);
                     node.become(ReplicationRole.PRIMARY);
                     return majority;
-                });
+                }));
     }
 }
