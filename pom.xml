@@ -53,6 +53,7 @@
     <!-- Also where Maven itself runs on a JDK 25: else programs that it starts take the java of the PATH. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
 
+    <version.aircompressor>3.6</version.aircompressor>
     <version.amqp>5.26.0</version.amqp>
     <version.assertj>3.27.7</version.assertj>
     <version.archunit>1.5.0</version.archunit>
@@ -401,6 +402,11 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
         <version>${version.protobuf}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.airlift</groupId>
+        <artifactId>aircompressor-v3</artifactId>
+        <version>${version.aircompressor}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -40,6 +40,7 @@ final class StoreJars {
     private static final String NATIVE = "META-INF/native/";
     private static final Pattern NATIVE_OF_JNA = Pattern.compile("com/sun/jna/([^/]+-[^/]+)/.*");
     private static final Pattern NATIVE_OF_LZ4 = Pattern.compile("net/jpountz/util/([^/]+/[^/]+)/.*");
+    private static final Pattern NATIVE_OF_AIRCOMPRESSOR = Pattern.compile("aircompressor/([^/]+/[^/.]+)\\.\\w+");
     private static final Pattern NATIVE_OF_LUA = Pattern.compile("(lib)?lua51\\w*\\.(so|dylib|dll)");
     private static final Pattern FOR_WINDOWS =
             Pattern.compile("com/sun/jna/platform/win32/.*|org/jline/nativ/Windows/.*");
@@ -120,6 +121,10 @@ final class StoreJars {
         Matcher lz4 = NATIVE_OF_LZ4.matcher(name);
         if (lz4.matches()) {
             return lz4.group(1).equals((MAC ? "darwin/" : "linux/") + System.getProperty("os.arch"));
+        }
+        Matcher compressor = NATIVE_OF_AIRCOMPRESSOR.matcher(name);
+        if (compressor.matches()) {
+            return compressor.group(1).equals((MAC ? "macos-" : "linux-") + (ARM ? "aarch64" : "amd64") + "/libzstd");
         }
         if (NATIVE_OF_LUA.matcher(name).matches()) {
             return name.equals("liblua51" + (ARM ? "arm64" : "64") + (MAC ? ".dylib" : ".so"));

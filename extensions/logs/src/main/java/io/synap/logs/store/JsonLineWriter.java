@@ -22,6 +22,10 @@ final class JsonLineWriter {
     private byte[] bytes = new byte[1024];
     private int size;
 
+    static String storedName(String name) {
+        return name.substring(0, Math.min(name.length(), NAME_CHARS_MAX));
+    }
+
     /** Writes ASCII as it is. */
     JsonLineWriter raw(String json) {
         byte[] plain = json.getBytes(ISO_8859_1);
@@ -59,7 +63,7 @@ final class JsonLineWriter {
             if (size > start) {
                 put(',');
             }
-            text(each.getKey().substring(0, Math.min(each.getKey().length(), NAME_CHARS_MAX)));
+            text(storedName(each.getKey()));
             put(':');
             text(each.getValue());
         }

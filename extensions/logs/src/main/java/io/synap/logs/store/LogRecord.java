@@ -3,10 +3,12 @@ package io.synap.logs.store;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.columns.ColumnBatch;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
@@ -65,7 +67,16 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         this(entry, patternId, template, LokiStreamLabels.NONE);
     }
 
-    /** The data of an event. A record has labels and metadata only where they differ from those of the one before it. */
+    /** The data of an event in columns, which needs feature level 7. Records beyond the limits of that format are {@link #encode}d. */
+    public static byte[] encodeColumns(List<LogRecord> records) {
+        return RecordColumnEncoder.encode(records).orElseGet(() -> encode(records));
+    }
+
+    static LogEntryLevel level(String text) {
+        return LEVELS.getOrDefault(text, LogEntryLevel.UNKNOWN);
+    }
+
+    /** The data of an event as JSON lines. A record has labels and metadata only where they differ from those of the one before it. */
     public static byte[] encode(List<LogRecord> records) {
         LokiStreamLabels[] before = {LokiStreamLabels.NONE};
         return CompressedJsonLines.write(records, (record, json) -> {
@@ -82,7 +93,13 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 : Stream.of(first.split(",", -1)).map(Integer::valueOf).collect(Collectors.toSet());
     }
 
+    /** @throws RuntimeException if it is neither of the two formats */
     public static List<LogRecord> decode(byte[] data) {
+        if (ColumnBatch.isColumnar(data)) {
+            List<LogRecord> records = new ArrayList<>();
+            RecordColumnDecoder.decode(data, Integer.MAX_VALUE, _ -> true, (_, record, _) -> records.add(record));
+            return records;
+        }
         LokiStreamLabels[] before = {LokiStreamLabels.NONE};
         return CompressedJsonLines.read(data, json -> {
             LogRecord record = read(json, before[0]);
@@ -93,12 +110,16 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** Takes the records that {@link #decode(byte[], BitSet, RecordVisitor)} finds. */
     public interface RecordVisitor {
-        /** @param bytes of its JSON */
+        /** @param bytes about the size of its JSON */
         void take(int index, LogRecord record, int bytes);
     }
 
     /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
     public static void decode(byte[] data, BitSet indexes, RecordVisitor recordVisitor) {
+        if (ColumnBatch.isColumnar(data)) {
+            RecordColumnDecoder.decode(data, indexes.length(), indexes::get, recordVisitor);
+            return;
+        }
         byte[] lines = CompressedJsonLines.decompress(data);
         // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
@@ -188,7 +209,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 case "body" -> body = json.getText();
                 case "message" -> message = json.getText();
                 case "format" -> format = json.getText();
-                case "level" -> level = LEVELS.getOrDefault(json.getText(), LogEntryLevel.UNKNOWN);
+                case "level" -> level = level(json.getText());
                 case "logger" -> logger = json.getText();
                 case "thread" -> thread = json.getText();
                 case "trace_id" -> traceId = json.getText();

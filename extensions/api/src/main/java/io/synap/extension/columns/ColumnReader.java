@@ -1,0 +1,96 @@
+package io.synap.extension.columns;
+
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Reads what a {@link ColumnWriter} has written. Every method throws IllegalArgumentException instead of reading beyond the column.
+ * Confined to one thread.
+ */
+public final class ColumnReader {
+    static final String DAMAGED = "a batch is damaged";
+
+    private final byte[] bytes;
+    private final int end;
+    private int at;
+
+    public ColumnReader(byte[] bytes, int from, int to) {
+        this.bytes = bytes;
+        this.at = from;
+        this.end = to;
+    }
+
+    /** @throws IllegalArgumentException unless the batch is valid */
+    public static void require(boolean isValid) {
+        if (!isValid) {
+            throw new IllegalArgumentException(DAMAGED);
+        }
+    }
+
+    public boolean hasMore() {
+        return at < end;
+    }
+
+    /** From 0 to 255. */
+    public int nextByte() {
+        require(at < end);
+        return bytes[at++] & 0xff;
+    }
+
+    public long number() {
+        long number = 0;
+        for (int shift = 0; ; shift += 7) {
+            int next = nextByte();
+            number |= (next & 0x7fL) << shift;
+            if (next < 0x80) {
+                return number;
+            }
+        }
+    }
+
+    /** A number from 0 to below the limit. */
+    public int below(int limit) {
+        long number = number();
+        require(number >= 0 && number < limit);
+        return (int) number;
+    }
+
+    public long signed() {
+        long zigzag = number();
+        return (zigzag >>> 1) ^ -(zigzag & 1);
+    }
+
+    public String text() {
+        int start = skipText();
+        return start == at ? "" : new String(bytes, start, at - start, StandardCharsets.UTF_8);
+    }
+
+    /** Skips bytes that follow their length, and returns the position of the first. */
+    public int skipText() {
+        int length = below(Integer.MAX_VALUE);
+        require(length <= end - at);
+        at += length;
+        return at - length;
+    }
+
+    /** Copies the bytes before the next one that is at least the limit. It skips that one, and returns it. */
+    public int copyBelow(int limit, ColumnWriter target) {
+        int start = at;
+        int found = skipBelow(limit);
+        target.put(bytes, start, at - 1);
+        return found;
+    }
+
+    /** As {@link #copyBelow}, without a copy. */
+    public int skipBelow(int limit) {
+        int next = at;
+        while (next < end && (bytes[next] & 0xff) < limit) {
+            next++;
+        }
+        at = next;
+        return nextByte();
+    }
+
+    int position() {
+        return at;
+    }
+}

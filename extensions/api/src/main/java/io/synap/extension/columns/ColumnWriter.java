@@ -1,0 +1,99 @@
+package io.synap.extension.columns;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** Appends varints and bytes to one column. Confined to one thread. */
+public final class ColumnWriter {
+    private byte[] bytes;
+    private int length;
+
+    public ColumnWriter(int capacity) {
+        bytes = new byte[capacity];
+    }
+
+    public int length() {
+        return length;
+    }
+
+    public void put(int oneByte) {
+        reserve(1);
+        bytes[length++] = (byte) oneByte;
+    }
+
+    public void put(byte[] source, int from, int to) {
+        reserve(to - from);
+        System.arraycopy(source, from, bytes, length, to - from);
+        length += to - from;
+    }
+
+    /** An unsigned varint, as in protobuf. */
+    public void number(long number) {
+        reserve(10);
+        long rest = number;
+        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
+            bytes[length++] = (byte) (rest | 0x80);
+        }
+        bytes[length++] = (byte) rest;
+    }
+
+    /** A zigzag varint. */
+    public void signed(long number) {
+        number((number << 1) ^ (number >> 63));
+    }
+
+    /** UTF-8 after its length. */
+    public void text(String text) {
+        text(text, 0);
+    }
+
+    /** The same from an index on. For ASCII it allocates nothing. */
+    public void text(String text, int from) {
+        int start = length;
+        number((long) text.length() - from);
+        reserve(text.length() - from);
+        int all = 0;
+        for (int i = from; i < text.length(); i++) {
+            all |= text.charAt(i);
+            bytes[length++] = (byte) text.charAt(i);
+        }
+        if (all >= 0x80) {
+            byte[] utf8 = text.substring(from).getBytes(StandardCharsets.UTF_8);
+            length = start;
+            number(utf8.length);
+            put(utf8, 0, utf8.length);
+        }
+    }
+
+    /** Overwrites a byte that was appended earlier. */
+    public void set(int position, int oneByte) {
+        bytes[position] = (byte) oneByte;
+    }
+
+    public void clear() {
+        length = 0;
+    }
+
+    public byte[] toArray() {
+        return Arrays.copyOf(bytes, length);
+    }
+
+    /** Decodes a range of what was appended as UTF-8. */
+    public String toText(int from, int to) {
+        return new String(bytes, from, to - from, StandardCharsets.UTF_8);
+    }
+
+    void appendTo(ColumnWriter target) {
+        target.put(bytes, 0, length);
+    }
+
+    byte[] compressed() {
+        return Zstd.compress(bytes, length);
+    }
+
+    private void reserve(int more) {
+        if (length + more > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * (length + more));
+        }
+    }
+}

@@ -1,0 +1,230 @@
+package io.synap.logs.store;
+
+import static io.synap.extension.columns.ColumnReader.require;
+import static io.synap.logs.store.RecordColumnFormat.ATTRIBUTES_MAX;
+import static io.synap.logs.store.RecordColumnFormat.CLOCK;
+import static io.synap.logs.store.RecordColumnFormat.END;
+import static io.synap.logs.store.RecordColumnFormat.FIXED_SLOTS;
+import static io.synap.logs.store.RecordColumnFormat.FRACTION;
+import static io.synap.logs.store.RecordColumnFormat.FRACTION_DIGITS;
+import static io.synap.logs.store.RecordColumnFormat.MESSAGE_END;
+import static io.synap.logs.store.RecordColumnFormat.MESSAGE_START;
+import static io.synap.logs.store.RecordColumnFormat.RECORDS_MAX;
+import static io.synap.logs.store.RecordColumnFormat.VALUE_END;
+import static io.synap.logs.store.RecordColumnFormat.VALUE_START;
+
+import io.synap.extension.columns.ColumnBatch;
+import io.synap.extension.columns.ColumnReader;
+import io.synap.extension.columns.ColumnWriter;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.store.RecordColumnFormat.Shape;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+
+/**
+ * Decodes what {@link RecordColumnEncoder} has encoded. A damaged batch gives an IllegalArgumentException, possibly after some of its
+ * records. Confined to one thread.
+ */
+final class RecordColumnDecoder {
+    /** About what a record and an attribute take besides their texts. */
+    private static final int RECORD_BYTES = 128;
+
+    private static final int ATTRIBUTE_BYTES = 8;
+
+    private final ColumnReader times;
+    private final ColumnReader shapeNumbers;
+    private final ColumnReader patternIds;
+    private final ColumnReader shapeTexts;
+    private final ColumnReader bodies;
+    private final ColumnReader values;
+    private final ColumnReader labels;
+    private final List<Shape> shapes = new ArrayList<>();
+    private LokiStreamLabels sent = LokiStreamLabels.NONE;
+    private int attributesLeft = ATTRIBUTES_MAX;
+
+    // Of the record that is being read.
+    private final ColumnWriter body = new ColumnWriter(256);
+    private final ColumnWriter value = new ColumnWriter(64);
+    private final byte[] digits = new byte[FRACTION_DIGITS];
+
+    /** The start and the end of each slot in the body; -1 if it is in the column of values. */
+    private int[] spans = new int[32];
+
+    private int messageStart;
+    private int messageEnd;
+    private int valueBytes;
+
+    private RecordColumnDecoder(ColumnBatch batch) {
+        List<ColumnReader> numbers = batch.columns(0, 3);
+        times = numbers.get(0);
+        shapeNumbers = numbers.get(1);
+        patternIds = numbers.get(2);
+        List<ColumnReader> texts = batch.columns(1, 4);
+        shapeTexts = texts.get(0);
+        bodies = texts.get(1);
+        values = texts.get(2);
+        labels = texts.get(3);
+    }
+
+    /** Gives the visitor the wanted records before an index. It creates no text for the others. */
+    static void decode(byte[] data, int endIndex, IntPredicate isWanted, LogRecord.RecordVisitor visitor) {
+        RecordColumnDecoder batch = new RecordColumnDecoder(new ColumnBatch(data));
+        long unit = batch.times.number();
+        long time = 0;
+        for (int index = 0; index < endIndex && batch.times.hasMore(); index++) {
+            require(index < RECORDS_MAX);
+            time += batch.times.signed();
+            Shape shape = batch.nextShape();
+            batch.nextLabels();
+            batch.nextBody(shape, time * unit);
+            if (isWanted.test(index)) {
+                LogRecord record = batch.record(shape, time * unit);
+                visitor.take(index, record, batch.size(shape));
+            } else {
+                batch.skipValues(shape);
+            }
+        }
+    }
+
+    private Shape nextShape() {
+        int number = shapeNumbers.below(shapes.size() + 1);
+        if (number == 0) {
+            shapes.add(Shape.read(shapeTexts, patternIds, attributesLeft));
+        }
+        Shape shape = number == 0 ? shapes.getLast() : shapes.get(number - 1);
+        attributesLeft -= shape.names().size();
+        require(attributesLeft >= 0);
+        return shape;
+    }
+
+    private void nextLabels() {
+        int count = labels.below(attributesLeft + 2);
+        if (count > 0) {
+            sent = new LokiStreamLabels(
+                    Collections.unmodifiableSortedMap(new TreeMap<>(members(count - 1))), sent.metadata());
+        }
+        count = labels.below(attributesLeft + 2);
+        if (count > 0) {
+            sent = new LokiStreamLabels(sent.labels(), members(count - 1));
+        }
+    }
+
+    private Map<String, String> members(int count) {
+        attributesLeft -= count;
+        Map<String, String> texts = new LinkedHashMap<>();
+        for (int i = 0; i < count; i++) {
+            texts.put(labels.text(), labels.text());
+        }
+        return texts;
+    }
+
+    /** Values do not overlap, so a record's texts are at most three times its body. */
+    private void nextBody(Shape shape, long timeNanos) {
+        int slots = FIXED_SLOTS + shape.names().size();
+        spans = spans.length < 2 * slots ? new int[2 * slots] : spans;
+        Arrays.fill(spans, 0, 2 * slots, -1);
+        body.clear();
+        messageStart = -1;
+        messageEnd = -1;
+        int open = -1;
+        int timeMarkers = 0;
+        for (int marker; (marker = bodies.copyBelow(CLOCK, body)) != END; ) {
+            require(marker > FRACTION || ++timeMarkers <= 2);
+            switch (marker) {
+                case CLOCK -> {
+                    RecordColumnFormat.clock(timeNanos, digits);
+                    body.put(digits, 0, 5);
+                }
+                case FRACTION -> {
+                    RecordColumnFormat.fraction(timeNanos, digits);
+                    body.put(digits, 0, bodies.below(FRACTION_DIGITS + 1));
+                }
+                case VALUE_START -> {
+                    require(open < 0);
+                    open = bodies.below(slots);
+                    spans[2 * open] = body.length();
+                }
+                case VALUE_END -> {
+                    require(open >= 0);
+                    spans[2 * open + 1] = body.length();
+                    open = -1;
+                }
+                case MESSAGE_START -> messageStart = body.length();
+                case MESSAGE_END -> messageEnd = body.length();
+                default -> require(false);
+            }
+        }
+        messageEnd = messageEnd < 0 ? body.length() : messageEnd;
+        require(open < 0 && messageStart <= messageEnd);
+    }
+
+    private LogRecord record(Shape shape, long timeNanos) {
+        valueBytes = 0;
+        String message = messageStart < 0 ? nextValue() : body.toText(messageStart, messageEnd);
+        String thread = slot(shape, 0);
+        String traceId = slot(shape, 1);
+        String spanId = slot(shape, 2);
+        Map<String, String> fields = new LinkedHashMap<>();
+        for (int i = 0; i < shape.names().size(); i++) {
+            fields.put(shape.names().get(i), slot(shape, FIXED_SLOTS + i));
+        }
+        ParsedLogEntry entry = new ParsedLogEntry(
+                body.toText(0, body.length()),
+                message,
+                timeNanos,
+                shape.level(),
+                shape.logger(),
+                thread,
+                traceId,
+                spanId,
+                fields,
+                shape.format(),
+                shape.lines(),
+                shape.continuation());
+        return new LogRecord(entry, shape.patternId(), shape.template(), sent);
+    }
+
+    private String slot(Shape shape, int slot) {
+        if (!shape.has(slot)) {
+            return "";
+        }
+        if (spans[2 * slot] < 0) {
+            return nextValue();
+        }
+        valueBytes += spans[2 * slot + 1] - spans[2 * slot];
+        return body.toText(spans[2 * slot], spans[2 * slot + 1]);
+    }
+
+    private String nextValue() {
+        value.clear();
+        var _ = values.copyBelow(END, value);
+        valueBytes += value.length();
+        return value.toText(0, value.length());
+    }
+
+    private void skipValues(Shape shape) {
+        if (messageStart < 0) {
+            var _ = values.skipBelow(END);
+        }
+        for (int slot = 0; slot < FIXED_SLOTS + shape.names().size(); slot++) {
+            if (shape.has(slot) && spans[2 * slot] < 0) {
+                var _ = values.skipBelow(END);
+            }
+        }
+    }
+
+    /** Of the record that was read last. */
+    private int size(Shape shape) {
+        int bytes = RECORD_BYTES + body.length() + valueBytes + shape.template().length();
+        for (String name : shape.names()) {
+            bytes += ATTRIBUTE_BYTES + name.length();
+        }
+        return bytes;
+    }
+}

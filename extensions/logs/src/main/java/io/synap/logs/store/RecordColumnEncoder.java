@@ -1,0 +1,273 @@
+package io.synap.logs.store;
+
+import static io.synap.logs.store.RecordColumnFormat.ATTRIBUTES_MAX;
+import static io.synap.logs.store.RecordColumnFormat.CLOCK;
+import static io.synap.logs.store.RecordColumnFormat.END;
+import static io.synap.logs.store.RecordColumnFormat.FIXED_SLOTS;
+import static io.synap.logs.store.RecordColumnFormat.FRACTION;
+import static io.synap.logs.store.RecordColumnFormat.FRACTION_DIGITS;
+import static io.synap.logs.store.RecordColumnFormat.MARKED_SLOTS_MAX;
+import static io.synap.logs.store.RecordColumnFormat.MESSAGE_END;
+import static io.synap.logs.store.RecordColumnFormat.MESSAGE_START;
+import static io.synap.logs.store.RecordColumnFormat.RECORDS_MAX;
+import static io.synap.logs.store.RecordColumnFormat.VALUE_END;
+import static io.synap.logs.store.RecordColumnFormat.VALUE_START;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.synap.extension.columns.ColumnBatch;
+import io.synap.extension.columns.ColumnWriter;
+import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.store.RecordColumnFormat.Shape;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Encodes the records of one event in columns. Confined to one thread.
+ *
+ * <p>Most of a record was parsed from its body. So nothing is stored twice: the body has markers around the message and the values,
+ * and markers in place of the digits that follow from the time.
+ */
+final class RecordColumnEncoder {
+    /** Searching a long body for many values would take quadratic time. */
+    private static final int SEARCHED_CHARS_MAX = 1 << 16;
+
+    private final ColumnWriter times = new ColumnWriter(1024);
+    private final ColumnWriter shapeNumbers = new ColumnWriter(512);
+    private final ColumnWriter patternIds = new ColumnWriter(512);
+    private final ColumnWriter shapeTexts = new ColumnWriter(2048);
+    private final ColumnWriter bodies;
+    private final ColumnWriter values = new ColumnWriter(256);
+    private final ColumnWriter labels = new ColumnWriter(512);
+    private final Map<Shape, Integer> shapes = new HashMap<>();
+    private LokiStreamLabels sent = LokiStreamLabels.NONE;
+    private int attributes;
+
+    // Of the record that is being written.
+    private final List<String> slots = new ArrayList<>();
+    private final byte[] digits = new byte[FRACTION_DIGITS];
+
+    /** Each is a position, a marker, its argument, and the number of bytes that it replaces; see {@link #mark}. */
+    private final long[] marks = new long[2 * MARKED_SLOTS_MAX + 4];
+
+    private int markCount;
+    private int timeStart;
+    private int timeEnd;
+
+    private RecordColumnEncoder(int bodyChars) {
+        bodies = new ColumnWriter(bodyChars + bodyChars / 4);
+    }
+
+    /** Empty if they exceed the limits of the format. */
+    static Optional<byte[]> encode(List<LogRecord> records) {
+        long unit = 1_000_000_000;
+        long chars = 0;
+        for (LogRecord each : records) {
+            chars += each.entry().body().length();
+            while (each.entry().timeNanos() % unit != 0) {
+                unit /= 10;
+            }
+        }
+        if (records.size() > RECORDS_MAX || chars > ColumnBatch.PLAIN_BYTES_MAX) {
+            return Optional.empty();
+        }
+        RecordColumnEncoder batch = new RecordColumnEncoder((int) chars);
+        batch.times.number(unit);
+        long before = 0;
+        for (LogRecord each : records) {
+            long time = each.entry().timeNanos() / unit;
+            batch.times.signed(time - before);
+            before = time;
+            batch.add(each);
+        }
+        return batch.attributes > ATTRIBUTES_MAX
+                ? Optional.empty()
+                : ColumnBatch.encode(List.of(
+                        List.of(batch.times, batch.shapeNumbers, batch.patternIds),
+                        List.of(batch.shapeTexts, batch.bodies, batch.values, batch.labels)));
+    }
+
+    private void add(LogRecord record) {
+        ParsedLogEntry entry = record.entry();
+        slots.clear();
+        slots.add(entry.thread());
+        slots.add(entry.traceId());
+        slots.add(entry.spanId());
+        int fixedSlots = 0;
+        for (int slot = 0; slot < FIXED_SLOTS; slot++) {
+            fixedSlots |= slots.get(slot).isEmpty() ? 0 : 1 << slot;
+        }
+        List<String> names = new ArrayList<>(entry.fields().size());
+        entry.fields().forEach((name, value) -> {
+            if (!name.equals(LogRecord.TEMPLATE)) {
+                names.add(JsonLineWriter.storedName(name));
+                slots.add(value);
+            }
+        });
+        attributes += names.size();
+        Shape shape = new Shape(
+                entry.format(),
+                entry.level(),
+                entry.logger(),
+                record.patternId(),
+                record.template(),
+                entry.lines(),
+                entry.continuation(),
+                fixedSlots,
+                names);
+        Integer known = shapes.putIfAbsent(shape, shapes.size());
+        shapeNumbers.number(known == null ? 0 : known + 1);
+        if (known == null) {
+            shape.write(shapeTexts, patternIds);
+        }
+        addBody(entry, shape);
+        addLabels(record.sent());
+    }
+
+    private void addBody(ParsedLogEntry entry, Shape shape) {
+        byte[] body = entry.body().getBytes(UTF_8);
+        // One character for each byte, so that a search gives the positions of bytes.
+        String text = new String(body, ISO_8859_1);
+        boolean isAscii = text.equals(entry.body());
+        markCount = 0;
+        timeStart = 0;
+        timeEnd = 0;
+        markTime(text, entry.timeNanos());
+        markMessage(text, isAscii, entry.message());
+        int first = markCount;
+        for (int slot = 0; slot < slots.size(); slot++) {
+            boolean isSearched = slot < MARKED_SLOTS_MAX && (long) slot * body.length < SEARCHED_CHARS_MAX;
+            if (shape.has(slot) && !(isSearched && markValue(text, isAscii, slot, first))) {
+                addValue(slots.get(slot));
+            }
+        }
+        Arrays.sort(marks, 0, markCount);
+        int from = 0;
+        for (int i = 0; i < markCount; i++) {
+            int position = position(marks[i]);
+            int marker = (int) (marks[i] >> 16) & 0xff;
+            bodies.put(body, from, position);
+            bodies.put(marker);
+            if (marker == VALUE_START || marker == FRACTION) {
+                bodies.put((int) (marks[i] >> 8) & 0xff);
+            }
+            from = position + ((int) marks[i] & 0xff);
+        }
+        bodies.put(body, from, body.length);
+        bodies.put(END);
+    }
+
+    private void markTime(String text, long timeNanos) {
+        RecordColumnFormat.clock(timeNanos, digits);
+        int start = timeNanos == 0 ? -1 : text.indexOf(new String(digits, 0, 5, ISO_8859_1));
+        if (start < 0) {
+            return;
+        }
+        // In 07:07:07 the first match is the hour and the minute.
+        start += text.regionMatches(start + 3, text, start, 5) ? 3 : 0;
+        mark(start, CLOCK, 0, 5);
+        timeStart = start;
+        timeEnd = start + 5;
+        RecordColumnFormat.fraction(timeNanos, digits);
+        int from = timeEnd + 1;
+        int count = 0;
+        while (count < FRACTION_DIGITS && from + count < text.length() && text.charAt(from + count) == digits[count]) {
+            count++;
+        }
+        if (count > 0) {
+            mark(from, FRACTION, count, count);
+            timeEnd = from + count;
+        }
+    }
+
+    private void markMessage(String text, boolean isAscii, String message) {
+        String wanted = isAscii ? message : asBytes(message);
+        int start = text.endsWith(wanted)
+                ? text.length() - wanted.length()
+                : text.length() > SEARCHED_CHARS_MAX / 8 ? -1 : text.indexOf(wanted);
+        int end = start + wanted.length();
+        if (start < 0 || isInTime(start) || isInTime(end) || (start == end && end < text.length())) {
+            addValue(message);
+            return;
+        }
+        mark(start, MESSAGE_START, 0, 0);
+        if (end < text.length()) {
+            mark(end, MESSAGE_END, 0, 0);
+        }
+    }
+
+    /**
+     * Returns whether the value is a word of the body that overlaps no other value.
+     *
+     * @param first the index of the first mark of a value
+     */
+    private boolean markValue(String text, boolean isAscii, int slot, int first) {
+        String wanted = isAscii ? slots.get(slot) : asBytes(slots.get(slot));
+        int start = wanted.isEmpty() ? -1 : text.indexOf(wanted);
+        for (int attempt = 0; start >= 0 && attempt < 8; attempt++, start = text.indexOf(wanted, start + 1)) {
+            int end = start + wanted.length();
+            boolean isFree =
+                    !isWordPart(text, start - 1) && !isWordPart(text, end) && !isInTime(start) && !isInTime(end);
+            for (int i = first; i < markCount && isFree; i += 2) {
+                isFree = end <= position(marks[i]) || start >= position(marks[i + 1]);
+            }
+            if (isFree) {
+                mark(start, VALUE_START, slot, 0);
+                mark(end, VALUE_END, 0, 0);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isInTime(int position) {
+        return position > timeStart && position < timeEnd;
+    }
+
+    private static boolean isWordPart(String text, int index) {
+        return index >= 0 && index < text.length() && Character.isLetterOrDigit(text.charAt(index));
+    }
+
+    private static String asBytes(String text) {
+        return new String(text.getBytes(UTF_8), ISO_8859_1);
+    }
+
+    /** Marks sort by position. At one position a value ends before the next starts, and what replaces bytes comes last. */
+    private void mark(int position, int marker, int argument, int replaced) {
+        long rank = replaced > 0 ? 2 : marker == VALUE_END ? 0 : 1;
+        marks[markCount++] = (long) position << 32 | rank << 24 | (long) marker << 16 | (long) argument << 8 | replaced;
+    }
+
+    private static int position(long mark) {
+        return (int) (mark >> 32);
+    }
+
+    private void addValue(String value) {
+        byte[] bytes = value.getBytes(UTF_8);
+        values.put(bytes, 0, bytes.length);
+        values.put(END);
+    }
+
+    private void addLabels(LokiStreamLabels next) {
+        addIfChanged(next.labels(), sent.labels());
+        addIfChanged(next.metadata(), sent.metadata());
+        sent = next;
+    }
+
+    private void addIfChanged(Map<String, String> texts, Map<String, String> before) {
+        if (texts.equals(before)) {
+            labels.number(0);
+            return;
+        }
+        attributes += texts.size();
+        labels.number(texts.size() + 1L);
+        texts.forEach((name, value) -> {
+            labels.text(JsonLineWriter.storedName(name));
+            labels.text(value);
+        });
+    }
+}
