@@ -19,11 +19,12 @@
       zone: project?.time_zone ?? 'UTC',
       days: project && Math.ceil(project.retention_ms / DAY_MS),
       size: project && Math.ceil(project.retention_bytes / MIB),
+      memory: project && Math.ceil((project.memory_bytes ?? 0) / MIB),
     };
   }
 
   /** The fields round a retention, so only one that was changed is sent. */
-  function changed(field: 'days' | 'size', unit: number): number | undefined {
+  function changed(field: 'days' | 'size' | 'memory', unit: number): number | undefined {
     const value = form[field];
     return value === undefined || value === opened[field] ? undefined : value * unit;
   }
@@ -36,6 +37,7 @@
       time_zone: form.zone,
       retention_ms: changed('days', DAY_MS),
       retention_bytes: changed('size', MIB),
+      memory_bytes: changed('memory', MIB),
     };
     const saved = await call<Project>(project ? 'PUT' : 'POST', project ? path`/${project.id}` : '', { body });
     onsaved(saved);
@@ -75,7 +77,16 @@
     type="number"
     min={0}
     placeholder={project ? 'unchanged' : "the server's default"}
-    hint="0 is no limit. Records are kept in memory."
+    hint="0 is no limit."
     bind:value={form.size}
+  />
+  <Field
+    name="memory_bytes"
+    label="In memory (MiB)"
+    type="number"
+    min={0}
+    placeholder={project ? 'unchanged' : "the server's default"}
+    hint="Older records move to disk, which needs persistence. 0 keeps all in memory."
+    bind:value={form.memory}
   />
 </Action>

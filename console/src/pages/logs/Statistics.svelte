@@ -44,6 +44,11 @@
   function facts(all: Statistics): Fact[] {
     const { backlog, records, problems } = all;
     const limit = project.retention_bytes;
+    const stored = [
+      limit ? `of ${bytes(limit)}` : project.memory_bytes ? '' : 'without a limit',
+      project.memory_bytes ? `${bytes(records.sealed_bytes ?? 0)} on disk` : '',
+      project.evicted_ms ? `retention cut short by logs.history_bytes_max at ${time(project.evicted_ms)}` : '',
+    ];
     return [
       {
         name: 'Lines',
@@ -51,7 +56,7 @@
         note: `${plural(all.entries, 'entry', 'entries')}, ${bytes(all.bytes)}`,
       },
       { name: 'Patterns', value: count(all.patterns), note: `${count(all.evicted_patterns)} evicted` },
-      { name: 'Stored records', value: bytes(records.bytes), note: limit ? `of ${bytes(limit)}` : 'without a limit' },
+      { name: 'Stored records', value: bytes(records.bytes), note: stored.filter(Boolean).join(', ') },
       {
         name: 'Backlog',
         value: percent(backlog.bytes / backlog.bytes_max),

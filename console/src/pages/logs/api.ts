@@ -13,6 +13,10 @@ export interface Project {
   time_zone: string;
   retention_ms: number;
   retention_bytes: number;
+  /** Missing if all records stay in memory. */
+  memory_bytes?: number;
+  /** When the server's disk limit last cut the retention short. */
+  evicted_ms?: number;
   created_ms: number;
 }
 

@@ -1,5 +1,7 @@
 package io.synap.bench.load;
 
+import java.nio.file.Path;
+import java.nio.file.Files;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.bench.system.MeasurementException;
@@ -55,6 +57,18 @@ public final class BenchHttpClient {
 
     public JsonNode put(String path, String content) throws IOException {
         return send("PUT", path, content);
+    }
+
+    /** Streams a file as the body of a POST. */
+    public JsonNode upload(String path, Path file) throws IOException {
+        HttpURLConnection connection = connect(path);
+        connection.setDoOutput(true);
+        connection.setRequestProperty("Content-Type", "text/plain");
+        connection.setFixedLengthStreamingMode(Files.size(file));
+        Files.copy(file, connection.getOutputStream());
+        try (InputStream body = body(connection)) {
+            return JSON.readTree(body);
+        }
     }
 
     /** While the server answers 429, the request is repeated, as a shipper of logs does. */

@@ -1,5 +1,11 @@
 package io.synap.bench.load;
 
+import java.time.format.DateTimeFormatter;
+import java.time.ZoneOffset;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.Writer;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -32,6 +38,17 @@ public final class LogLineGenerator {
             "user u# has added product # to the basket $",
             "checkpoint complete: wrote # buffers, removed # files in # ms");
 
+    private static final DateTimeFormatter LOCAL_TIME =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
+
+    private static final List<String> THREADS = List.of("http-nio-8080-exec-", "http-nio-8080-exec-", "worker-", "scheduler-");
+    private static final List<String> CLASSES = List.of("Controller", "Service", "Repository", "Client");
+    private static final List<String> METHODS = List.of("handle", "load", "save", "execute", "invoke", "retry");
+    private static final List<String> EXCEPTIONS = List.of(
+            "java.net.SocketTimeoutException: read timed out after # ms",
+            "java.sql.SQLTransientConnectionException: no connection to @ is available",
+            "java.lang.IllegalStateException: order $ is locked");
+
     private final SplittableRandom random;
 
     public LogLineGenerator(long seed) {
@@ -51,6 +68,49 @@ public final class LogLineGenerator {
             text.append('\n');
         }
         return text.toString();
+    }
+
+    /**
+     * Writes the same messages as a Java application logs them: with threads, loggers, a stack trace after half of the errors, and
+     * exponentially distributed pauses. The file ends with the first entry that reaches the size.
+     *
+     * @return the number of entries
+     */
+    public long writeFile(Path file, long bytes, long fromMillis, long toMillis) throws IOException {
+        StringBuilder text = new StringBuilder();
+        double millis = (double) fromMillis;
+        long entries = 0;
+        try (Writer out = Files.newBufferedWriter(file)) {
+            for (long written = 0; written < bytes; written += text.length(), entries++) {
+                text.setLength(0);
+                LOCAL_TIME.formatTo(Instant.ofEpochMilli((long) millis), text);
+                appendEntry(text);
+                out.append(text);
+                millis += random.nextExponential() * text.length() * (toMillis - fromMillis) / bytes;
+            }
+        }
+        return entries;
+    }
+
+    private void appendEntry(StringBuilder text) {
+        int kind = random.nextInt(100);
+        String template = oneOf(kind < 2 ? ERRORS : kind < 5 ? WARNINGS : INFOS);
+        // A statement is in one class.
+        int place = template.length();
+        String service = SERVICES.get(place % SERVICES.size());
+        text.append(" [").append(oneOf(THREADS)).append(1 + random.nextInt(16));
+        text.append(kind < 2 ? "] ERROR " : kind < 5 ? "] WARN  " : "] INFO  ");
+        text.append("com.shop.").append(service).append('.').append(CLASSES.get(place % CLASSES.size()));
+        fill(template, text.append(" - "));
+        if (kind == 0) {
+            fill(oneOf(EXCEPTIONS), text.append('\n'));
+            for (int frames = random.nextInt(5, 25); frames > 0; frames--) {
+                String type = oneOf(CLASSES);
+                text.append("\n\tat com.shop.").append(service).append('.').append(type).append('.').append(oneOf(METHODS));
+                text.append('(').append(type).append(".java:").append(random.nextInt(20, 400)).append(')');
+            }
+        }
+        text.append('\n');
     }
 
     private void fill(String template, StringBuilder text) {

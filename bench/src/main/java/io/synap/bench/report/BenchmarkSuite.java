@@ -150,6 +150,8 @@ public enum BenchmarkSuite {
           LogQL and exports read these lines. The row fails if a line is missing or an answer is partial.
         - **tail**: 100 lines every 10 ms. A line is timed from the scheduled time of its request to its event.
         - **files**: the upload of a file into a project of its own, its analysis, and questions about the result.
+        - **upload**: a generated application log of 1 GB and three days is uploaded to a server with `memory.max` 256 MB, and analysed.
+          It has threads, loggers, stack traces and random values. `--quick` takes 100 MB and 64 MB.
         - **mine**: the command [`synap logs mine`](../guides/logs/patterns.md) writes the patterns of 500,000 lines, without a server.
         - **requests**: four senders post batches of 1,000 [records](../guides/api-monitoring/README.md) of 400 endpoints.
         - **jobs**: the server answers when a [job](../guides/jobs.md) is on disk, so these figures depend on the disk.

@@ -1,5 +1,6 @@
 package io.synap.bench.row;
 
+import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
@@ -60,9 +61,14 @@ public final class ApiBenchmarkContext {
 
     /** A row that starts Synap alone, with persistence, and runs the script. */
     public static BenchmarkScenario row(Script script) {
+        return row(_ -> new String[0], script);
+    }
+
+    /** @param settings as {@code path=value}, depending on whether the run is quick */
+    public static BenchmarkScenario row(Function<Boolean, String[]> settings, Script script) {
         return env -> {
             env.assumeStartable();
-            script.run(new ApiBenchmarkContext(env, env.startOurs(BenchPersistenceMode.EVERYSEC)));
+            script.run(new ApiBenchmarkContext(env, env.startOurs(BenchPersistenceMode.EVERYSEC, settings.apply(env.settings().quick()))));
         };
     }
 

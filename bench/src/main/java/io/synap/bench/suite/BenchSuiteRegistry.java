@@ -1,5 +1,6 @@
 package io.synap.bench.suite;
 
+import io.synap.bench.row.LargeUploadBenchmark;
 import io.synap.bench.broker.AmqpBenchClient;
 import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.JetStreamClient;
@@ -423,6 +424,7 @@ public final class BenchSuiteRegistry {
         plan.add("lines", ApiBenchmarkContext.row(LogVolumeBenchmark::measure))
                 .add("tail", ApiBenchmarkContext.row(LiveTailBenchmark::measure))
                 .add("files", ApiBenchmarkContext.row(ApiBenchmarkScripts::files))
+                .add("upload", ApiBenchmarkContext.row(LargeUploadBenchmark::settings, LargeUploadBenchmark::measure))
                 .add("mine", new PatternMiningBenchmark())
                 .add("requests", ApiBenchmarkContext.row(ApiBenchmarkScripts::requests))
                 .add("jobs", ApiBenchmarkContext.row(ApiBenchmarkScripts::jobs));

@@ -30,7 +30,9 @@ public final class LogProjectCliCommands {
             CliParameter.text("--description TEXT", "description", "What it is about."),
             CliParameter.text("--time-zone ZONE", "time_zone", "Zone of times that have none, such as Europe/Berlin."),
             CliParameter.time("--keep-for TIME", "retention_ms", "Retention time; 0s for no limit."),
-            CliParameter.size("--keep-bytes SIZE", "retention_bytes", "Retention size, compressed; 0 for no limit."));
+            CliParameter.size("--keep-bytes SIZE", "retention_bytes", "Retention size, compressed; 0 for no limit."),
+            CliParameter.size(
+                    "--memory-bytes SIZE", "memory_bytes", "Records in memory, with older ones on disk; 0 for all."));
 
     private LogProjectCliCommands() {}
 

@@ -6,6 +6,7 @@ import io.synap.extension.ExtensionService;
 import io.synap.extension.command.CompletionNotifier;
 import io.synap.extension.command.ExtensionHandler;
 import io.synap.extension.http.HttpAndMailTransport;
+import io.synap.extension.storage.ExtensionHistory;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.logs.admin.benchmark.BuiltInBenchmarkCommands;
 import io.synap.logs.admin.project.LogFormatCommands;
@@ -42,6 +43,7 @@ import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.query.semantic.SemanticSearchCommands;
 import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogHistoryQuota;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectMetadataStore;
 import java.time.Clock;
@@ -61,6 +63,9 @@ public final class LogAnalysisService implements ExtensionService {
     private final BuiltInBenchmarkCommands benchmarks;
     private volatile @Nullable LogMiningWorker worker;
 
+    /** Guarded by this. */
+    private @Nullable LogHistoryQuota quota;
+
     /** Starts nothing. */
     LogAnalysisService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         SynapClient client = context.get(SynapClient.class);
@@ -69,6 +74,7 @@ public final class LogAnalysisService implements ExtensionService {
                 new ProjectMetadataStore(client),
                 context.get(LogAnalysisSettings.class),
                 context.get(ExtensionStorageBudget.class),
+                context.get(ExtensionHistory.class),
                 context.get(LogAnalysisCounters.class),
                 context.get(Clock.class));
         index = new LogSearchIndex(store);
@@ -147,6 +153,8 @@ public final class LogAnalysisService implements ExtensionService {
                     settings.memoryBytesMax(),
                     store.capacity(),
                     store.counters());
+            quota = new LogHistoryQuota(store);
+            quota.start();
         }
         analyses.start();
         sources.start();
@@ -159,6 +167,10 @@ public final class LogAnalysisService implements ExtensionService {
         benchmarks.stop();
         analyses.stop();
         sources.stop();
+        if (quota != null) {
+            quota.close();
+            quota = null;
+        }
         if (worker != null) {
             worker.close();
             worker = null;

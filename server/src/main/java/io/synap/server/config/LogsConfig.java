@@ -78,11 +78,25 @@ public record LogsConfig(
         int retentionDays,
 
         @Setting(
-                value = "256mb",
+                value = "auto",
                 range = "0..64tb",
-                about = "Default log retention of a project in compressed bytes, at most a quarter of memory.max;"
-                        + " 0 for no limit.")
-        long retentionBytes,
+                about = "Default log retention of a project in compressed bytes; 0 for no limit. With history auto is"
+                        + " 0; without, it is 256mb, and any value at most a quarter of memory.max.")
+        OptionalLong retentionBytes,
+
+        @Setting(
+                value = "1mb",
+                range = "0..64gb",
+                about = "Default memory_bytes of a project, beyond which its records and requests move to disk; 0 keeps"
+                        + " them in memory.")
+        long historyMemoryBytes,
+
+        @Setting(
+                value = "auto",
+                range = "1mb..1024tb",
+                about = "Records and requests of all projects with history, without the search index; auto is a tenth"
+                        + " of the disk.")
+        OptionalLong historyBytesMax,
 
         @Setting(
                 value = "16mb",

@@ -2,6 +2,7 @@ package io.synap.server.config;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** The section {@code monitor}: records of HTTP requests. */
 @ConfigSection("API monitoring: records of the HTTP requests of services and of this server.")
@@ -21,10 +22,11 @@ public record MonitorConfig(
         String project,
 
         @Setting(
-                value = "64mb",
+                value = "auto",
                 range = "64kb..64tb",
-                about = "Request record retention of a project in bytes, at most its own retention_bytes.")
-        long retentionBytes,
+                about = "Request record retention of a project in bytes, at most its own retention_bytes; auto"
+                        + " is 64mb without history.")
+        OptionalLong retentionBytes,
 
         @Setting(
                 value = "auto",

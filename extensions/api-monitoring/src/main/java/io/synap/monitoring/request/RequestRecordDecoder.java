@@ -1,12 +1,16 @@
 package io.synap.monitoring.request;
 
+import static io.synap.monitoring.request.RequestRecordEncoder.COLUMNS;
+import static io.synap.monitoring.request.RequestRecordEncoder.SUMMARY_COLUMNS;
+
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.columns.ColumnBatch;
+import io.synap.extension.columns.ColumnReader;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -14,18 +18,23 @@ import java.util.function.Consumer;
  * IllegalArgumentException, possibly after some of its records. Confined to one thread.
  */
 public final class RequestRecordDecoder {
-    private final byte[] bytes;
+    /** In rows they are all the same. Those of paths and ids are missing if they can be skipped. */
+    private final List<ColumnReader> columns;
+
     private final boolean isWhole;
     private final List<String> texts = new ArrayList<>(List.of(""));
     private final List<GeoLocation> places = new ArrayList<>(List.of(GeoLocation.NONE));
-    private int at;
+    private ColumnReader in;
+    private int field;
+    private long chars;
     private HttpRequestRecord last = RequestRecordEncoder.START;
 
     /** The lowest bit tells whether the next field has changed. */
     private int mask;
 
-    private RequestRecordDecoder(byte[] bytes, boolean isWhole) {
-        this.bytes = bytes;
+    private RequestRecordDecoder(List<ColumnReader> columns, boolean isWhole) {
+        this.columns = columns;
+        this.in = columns.getFirst();
         this.isWhole = isWhole;
     }
 
@@ -47,31 +56,46 @@ public final class RequestRecordDecoder {
     }
 
     static void read(byte[] bytes, boolean isWhole, Consumer<HttpRequestRecord> taker) {
-        RequestRecordDecoder reader = new RequestRecordDecoder(bytes, isWhole);
-        if (bytes.length == 0 || bytes[reader.at++] != RequestRecordEncoder.VERSION) {
-            throw new IllegalArgumentException("a batch of requests has an unknown version");
-        }
-        while (reader.at < bytes.length) {
-            try {
-                reader.last = reader.record();
-            } catch (IndexOutOfBoundsException cut) {
-                throw new IllegalArgumentException("a batch of requests is damaged", cut);
-            }
+        boolean isColumnar = ColumnBatch.isColumnar(bytes);
+        RequestRecordDecoder reader =
+                new RequestRecordDecoder(isColumnar ? columns(bytes, isWhole) : rows(bytes), isWhole);
+        for (int count = 1; reader.columns.getFirst().hasMore(); count++) {
+            reader.last = reader.record();
+            ColumnReader.require(!isColumnar
+                    || (count <= RequestRecordEncoder.FULL_RECORDS
+                            && reader.chars <= RequestRecordEncoder.COLUMN_CHARS_MAX));
             taker.accept(reader.last);
         }
     }
 
-    private HttpRequestRecord record() {
-        long change = number();
-        long timeMillis = last.timeMillis() + ((change >>> 1) ^ -(change & 1));
-        long durationMicros = number();
-        mask = 0;
-        for (int i = 0; i < RequestRecordEncoder.MASK_BYTES; i++) {
-            mask |= (bytes[at++] & 0xff) << (Byte.SIZE * i);
+    private static List<ColumnReader> rows(byte[] bytes) {
+        if (bytes.length == 0 || bytes[0] != RequestRecordEncoder.VERSION) {
+            throw new IllegalArgumentException("a batch of requests has an unknown version");
         }
-        int status = hasChanged() ? (int) number() : last.status();
-        long requestBytes = hasChanged() ? number() : last.requestBytes();
-        long responseBytes = hasChanged() ? number() : last.responseBytes();
+        return Collections.nCopies(COLUMNS, new ColumnReader(bytes, 1, bytes.length));
+    }
+
+    private static List<ColumnReader> columns(byte[] bytes, boolean isWhole) {
+        ColumnBatch batch = new ColumnBatch(bytes);
+        List<ColumnReader> columns =
+                new ArrayList<>(batch.columns(0, SUMMARY_COLUMNS).subList(0, SUMMARY_COLUMNS));
+        if (isWhole) {
+            columns.addAll(batch.columns(1, COLUMNS - SUMMARY_COLUMNS));
+        }
+        return columns;
+    }
+
+    private HttpRequestRecord record() {
+        long timeMillis = last.timeMillis() + columns.get(0).signed();
+        long durationMicros = columns.get(1).number();
+        mask = 0;
+        field = RequestRecordEncoder.FIXED_COLUMNS;
+        for (int i = 0; i < RequestRecordEncoder.MASK_BYTES; i++) {
+            mask |= columns.get(2).nextByte() << (Byte.SIZE * i);
+        }
+        int status = hasChanged() ? (int) in.number() : last.status();
+        long requestBytes = hasChanged() ? in.number() : last.requestBytes();
+        long responseBytes = hasChanged() ? in.number() : last.responseBytes();
         String method = hasChanged() ? shared() : last.method();
         String endpoint = hasChanged() ? shared() : last.endpoint();
         String service = hasChanged() ? shared() : last.service();
@@ -103,9 +127,12 @@ public final class RequestRecordDecoder {
                 geo);
     }
 
+    /** Moves to the next field. */
     private boolean hasChanged() {
-        boolean isSet = (mask & 1) != 0;
+        boolean isSet = (mask & 1) != 0 && field < columns.size();
+        in = isSet ? columns.get(field) : in;
         mask >>>= 1;
+        field++;
         return isSet;
     }
 
@@ -113,52 +140,42 @@ public final class RequestRecordDecoder {
         if (!hasChanged()) {
             return before;
         }
-        int common = (int) number();
-        String rest = text(isWhole);
-        return isWhole && common > 0 ? before.substring(0, common) + rest : rest;
+        if (!isWhole) {
+            var _ = in.number();
+            var _ = in.skipText();
+            return "";
+        }
+        int common = in.below(before.length() + 1);
+        String text = common > 0 ? before.substring(0, common) + in.text() : in.text();
+        chars += text.length();
+        return text;
     }
 
     @SuppressWarnings("EnumOrdinal") // The order is stored.
     private GeoLocation place() {
-        int known = (int) number();
+        int known = in.below(places.size() + 1);
         if (known != 0) {
             return places.get(known - 1);
         }
-        GeoLocation.Source source = GeoLocation.Source.values()[(int) number()];
+        GeoLocation.Source[] sources = GeoLocation.Source.values();
+        GeoLocation.Source source = sources[in.below(sources.length)];
         places.add(new GeoLocation(shared(), shared(), shared(), degrees(), degrees(), source));
         return places.getLast();
     }
 
     private double degrees() {
-        long stored = number();
+        long stored = in.number();
         return stored == 0
                 ? Double.NaN
                 : (stored - 1 - 180 * RequestRecordEncoder.PARTS_OF_DEGREE) / RequestRecordEncoder.PARTS_OF_DEGREE;
     }
 
     private String shared() {
-        int known = (int) number();
+        int known = in.below(texts.size() + 1);
         if (known != 0) {
             return texts.get(known - 1);
         }
-        texts.add(text(true));
+        texts.add(in.text());
         return texts.getLast();
-    }
-
-    private String text(boolean isWanted) {
-        int length = (int) number();
-        int start = Objects.checkFromIndexSize(at, length, bytes.length);
-        at += length;
-        return isWanted && length > 0 ? new String(bytes, start, length, StandardCharsets.UTF_8) : "";
-    }
-
-    private long number() {
-        long number = 0;
-        for (int shift = 0; ; shift += 7) {
-            number |= (bytes[at] & 0x7fL) << shift;
-            if (bytes[at++] >= 0) {
-                return number;
-            }
-        }
     }
 }

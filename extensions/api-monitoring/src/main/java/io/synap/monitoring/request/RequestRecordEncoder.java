@@ -2,17 +2,21 @@ package io.synap.monitoring.request;
 
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.columns.ColumnBatch;
+import io.synap.extension.columns.ColumnWriter;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
 /**
  * Encodes records as one event; docs/internals/data-format.md has the format, and {@link RequestRecordDecoder} reads it. A record has only the
  * fields in which it differs from the one before, and texts that many requests share are written once. Confined to one thread.
+ *
+ * <p>The format in rows and the one in columns have the same values. In rows, all columns are the same buffer.
  */
 public final class RequestRecordEncoder {
     public static final String TYPE = "requests";
@@ -32,7 +36,7 @@ public final class RequestRecordEncoder {
     private static final int FULL_BYTES = 64 << 10;
 
     /** It also keeps the records of one event, which can be much larger than their encoding. */
-    private static final int FULL_RECORDS = 8192;
+    static final int FULL_RECORDS = 8192;
 
     private static final int FULL_CHARS = 1 << 20;
 
@@ -42,25 +46,57 @@ public final class RequestRecordEncoder {
     /** The bytes of the mask of changed fields. */
     static final int MASK_BYTES = 3;
 
+    /** Of the paths and ids of a batch in columns. With shared prefixes, a hostile batch could have gigabytes. */
+    static final int COLUMN_CHARS_MAX = 2 * FULL_CHARS;
+
+    /** The start, the duration and the mask have the first columns, and each field of the mask a further one. */
+    static final int FIXED_COLUMNS = 3;
+
+    static final int COLUMNS = FIXED_COLUMNS + 18;
+
+    /** The columns before the paths and ids, which form a group of their own. */
+    static final int SUMMARY_COLUMNS = FIXED_COLUMNS + 11;
+
+    private final ColumnWriter[] columns = new ColumnWriter[COLUMNS];
     private final Map<String, Integer> texts = new HashMap<>();
     private final Map<GeoLocation, Integer> places = new HashMap<>();
-    private byte[] bytes = new byte[1024];
-    private int length;
     private int count;
     private int chars;
     private HttpRequestRecord last = START;
 
-    // Of the record that is being written: the fields that have changed, and the bit of the next field.
+    // Of the record that is being written: the fields that have changed, the index of the next field, and the present
+    // column.
     private int mask;
-    private int bit;
+    private int field;
+    private ColumnWriter out;
 
     private long fromMillis = Long.MAX_VALUE;
     private long toMillis = Long.MIN_VALUE;
 
     public RequestRecordEncoder() {
-        number(VERSION);
+        this(false);
+    }
+
+    private RequestRecordEncoder(boolean isColumnar) {
+        out = new ColumnWriter(1024);
+        out.number(VERSION);
+        Arrays.setAll(columns, _ -> isColumnar ? new ColumnWriter(64) : out);
         texts.put("", 1);
         places.put(GeoLocation.NONE, 1);
+    }
+
+    /** An event of {@link #toEvent} in columns, which needs feature level 7; itself if that is smaller. */
+    static NewEvent<byte[]> inColumns(NewEvent<byte[]> rows) {
+        RequestRecordEncoder batch = new RequestRecordEncoder(true);
+        RequestRecordDecoder.read(rows.data(), true, batch::add);
+        if (batch.count > FULL_RECORDS || batch.chars > COLUMN_CHARS_MAX) {
+            return rows;
+        }
+        List<ColumnWriter> all = List.of(batch.columns);
+        return ColumnBatch.encode(List.of(all.subList(0, SUMMARY_COLUMNS), all.subList(SUMMARY_COLUMNS, COLUMNS)))
+                .filter(data -> data.length < rows.data().length)
+                .map(batch::toEvent)
+                .orElse(rows);
     }
 
     /** An event's record count. */
@@ -77,15 +113,17 @@ public final class RequestRecordEncoder {
 
     /** Event loops call it for each request, so the usual record allocates nothing. */
     public void add(HttpRequestRecord record) {
-        signed(record.timeMillis() - last.timeMillis());
+        columns[0].signed(record.timeMillis() - last.timeMillis());
         fromMillis = Math.min(fromMillis, record.timeMillis());
         toMillis = Math.max(toMillis, record.timeMillis());
-        number(record.durationMicros());
-        reserve(MASK_BYTES);
-        int maskAt = length;
-        length += MASK_BYTES;
+        columns[1].number(record.durationMicros());
+        ColumnWriter masks = columns[2];
+        int maskAt = masks.length();
+        for (int i = 0; i < MASK_BYTES; i++) {
+            masks.put(0);
+        }
         mask = 0;
-        bit = 1;
+        field = 0;
         number(record.status(), last.status());
         number(record.requestBytes(), last.requestBytes());
         number(record.responseBytes(), last.responseBytes());
@@ -107,7 +145,7 @@ public final class RequestRecordEncoder {
         own(record.spanId(), last.spanId());
         own(record.parentSpanId(), last.parentSpanId());
         for (int i = 0; i < MASK_BYTES; i++) {
-            bytes[maskAt + i] = (byte) (mask >>> (Byte.SIZE * i));
+            masks.set(maskAt + i, mask >>> (Byte.SIZE * i));
         }
         last = record;
         count++;
@@ -117,7 +155,7 @@ public final class RequestRecordEncoder {
     public RequestRecordEncoder located(Function<String, GeoLocation> placeOfAddress) {
         RequestRecordEncoder located = new RequestRecordEncoder();
         RequestRecordDecoder.read(
-                Arrays.copyOf(bytes, length),
+                out.toArray(),
                 true,
                 each -> located.add(each.geo().isKnown() ? each : each.at(placeOfAddress.apply(each.ip()))));
         return located;
@@ -128,16 +166,20 @@ public final class RequestRecordEncoder {
     }
 
     public int bytes() {
-        return length;
+        return out.length();
     }
 
     /** Whether further records belong into another batch. */
     public boolean isFull() {
-        return length >= FULL_BYTES || count >= FULL_RECORDS || chars >= FULL_CHARS;
+        return bytes() >= FULL_BYTES || count >= FULL_RECORDS || chars >= FULL_CHARS;
     }
 
     public NewEvent<byte[]> toEvent() {
-        return NewEvent.of(Arrays.copyOf(bytes, length))
+        return toEvent(out.toArray());
+    }
+
+    private NewEvent<byte[]> toEvent(byte[] data) {
+        return NewEvent.of(data)
                 .type(TYPE)
                 .field(COUNT, Integer.toString(count))
                 .field(FROM, Long.toString(fromMillis))
@@ -145,14 +187,14 @@ public final class RequestRecordEncoder {
     }
 
     private boolean changes(boolean differs) {
-        mask |= differs ? bit : 0;
-        bit <<= 1;
+        mask |= differs ? 1 << field : 0;
+        out = columns[FIXED_COLUMNS + field++];
         return differs;
     }
 
     private void number(long number, long before) {
         if (changes(number != before)) {
-            number(number);
+            out.number(number);
         }
     }
 
@@ -170,8 +212,8 @@ public final class RequestRecordEncoder {
             while (common < end && text.charAt(common) == before.charAt(common) && text.charAt(common) < 0x80) {
                 common++;
             }
-            number(common);
-            text(text, common);
+            out.number(common);
+            out.text(text, common);
             chars += text.length();
         }
     }
@@ -179,7 +221,7 @@ public final class RequestRecordEncoder {
     @SuppressWarnings("EnumOrdinal") // The order is stored.
     private void place(GeoLocation geo) {
         if (isFirst(places, geo)) {
-            number(geo.source().ordinal());
+            out.number(geo.source().ordinal());
             shared(geo.country());
             shared(geo.region());
             shared(geo.city());
@@ -189,12 +231,12 @@ public final class RequestRecordEncoder {
     }
 
     private void degrees(double degrees) {
-        number(Double.isNaN(degrees) ? 0 : 1 + Math.round((degrees + 180) * PARTS_OF_DEGREE));
+        out.number(Double.isNaN(degrees) ? 0 : 1 + Math.round((degrees + 180) * PARTS_OF_DEGREE));
     }
 
     private void shared(String text) {
         if (isFirst(texts, text)) {
-            text(text, 0);
+            out.text(text);
         }
     }
 
@@ -204,45 +246,7 @@ public final class RequestRecordEncoder {
         if (known == null) {
             numbers.put(value, numbers.size() + 1);
         }
-        number(known == null ? 0 : known);
+        out.number(known == null ? 0 : known);
         return known == null;
-    }
-
-    private void text(String text, int from) {
-        int start = length;
-        number((long) text.length() - from);
-        reserve(text.length() - from);
-        int all = 0;
-        for (int i = from; i < text.length(); i++) {
-            all |= text.charAt(i);
-            bytes[length++] = (byte) text.charAt(i);
-        }
-        if (all >= 0x80) {
-            byte[] utf8 = text.substring(from).getBytes(StandardCharsets.UTF_8);
-            length = start;
-            number(utf8.length);
-            reserve(utf8.length);
-            System.arraycopy(utf8, 0, bytes, length, utf8.length);
-            length += utf8.length;
-        }
-    }
-
-    private void signed(long number) {
-        number((number << 1) ^ (number >> 63));
-    }
-
-    private void number(long number) {
-        reserve(10);
-        long rest = number;
-        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
-            bytes[length++] = (byte) (rest | 0x80);
-        }
-        bytes[length++] = (byte) rest;
-    }
-
-    private void reserve(int more) {
-        if (length + more > bytes.length) {
-            bytes = Arrays.copyOf(bytes, 2 * (length + more));
-        }
     }
 }

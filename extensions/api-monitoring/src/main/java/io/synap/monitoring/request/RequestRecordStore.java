@@ -8,6 +8,7 @@ import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.logs.store.LogProjectDefinition;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.util.ArrayList;
@@ -70,10 +71,18 @@ public final class RequestRecordStore {
             return;
         }
         // Under the lock, so that no room is created for a project that is being removed.
-        store.metadata()
-                .exclusively(() ->
-                        room.getOrCreate(store.requestRetention(store.metadata().project(project))));
-        (durable ? room.durable() : room).publishAll(batches);
+        boolean hasHistory = store.metadata().exclusively(() -> {
+            LogProjectDefinition definition = store.metadata().project(project);
+            store.createRequestRoom(definition);
+            return definition.hasHistory();
+        });
+        (durable ? room.durable() : room)
+                .publishAll(
+                        hasHistory
+                                ? batches.stream()
+                                        .map(RequestRecordEncoder::inColumns)
+                                        .toList()
+                                : batches);
         var _ = store.client().pubsub().publish(CHANNEL, project);
     }
 

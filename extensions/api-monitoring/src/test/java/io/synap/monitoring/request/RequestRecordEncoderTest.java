@@ -3,6 +3,8 @@ package io.synap.monitoring.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.synap.extension.columns.ColumnBatch;
+import io.synap.extension.columns.ColumnWriter;
 import io.synap.extension.http.GeoLocation;
 import io.synap.extension.http.HttpRequestRecord;
 import java.util.ArrayList;
@@ -10,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RequestRecordEncoderTest {
@@ -67,5 +70,42 @@ class RequestRecordEncoderTest {
                         .map(each -> each.geo().isKnown() ? each : each.at(PLACES.get(2)))
                         .toList());
         assertThatIllegalArgumentException().isThrownBy(() -> read(Arrays.copyOf(bytes, bytes.length - 1), true));
+
+        byte[] columns = RequestRecordEncoder.inColumns(batch.toEvent()).data();
+        assertThat(columns.length).isLessThan(bytes.length / 2);
+        assertThat(read(columns, true)).as("seed %d", seed).isEqualTo(records);
+        assertThat(read(columns, false)).isEqualTo(read(bytes, false));
+        assertThatIllegalArgumentException().isThrownBy(() -> read(Arrays.copyOf(columns, columns.length - 1), true));
+    }
+
+    @Test
+    void aSingleRequestStaysInRows() {
+        RequestRecordEncoder batch = new RequestRecordEncoder();
+        batch.add(HttpRequestRecord.of(1, "GET", "/a", 200, 5));
+
+        assertThat(RequestRecordEncoder.inColumns(batch.toEvent()).data())
+                .isEqualTo(batch.toEvent().data());
+    }
+
+    @Test
+    void prefixesThatExpandWithoutBoundAreRefused() {
+        List<ColumnWriter> columns = Stream.generate(() -> new ColumnWriter(16))
+                .limit(RequestRecordEncoder.COLUMNS)
+                .toList();
+        int summaries = RequestRecordEncoder.SUMMARY_COLUMNS;
+        int pathBit = 1 << (summaries - RequestRecordEncoder.FIXED_COLUMNS);
+        for (int i = 0; i < 50; i++) {
+            columns.get(0).signed(0);
+            columns.get(1).number(0);
+            columns.get(2).put(new byte[] {0, (byte) (pathBit >> 8), 0}, 0, 3);
+            columns.get(summaries).number(i == 0 ? 0 : 100_000);
+            columns.get(summaries).text(i == 0 ? "x".repeat(100_000) : "");
+        }
+        byte[] data = ColumnBatch.encode(
+                        List.of(columns.subList(0, summaries), columns.subList(summaries, columns.size())))
+                .orElseThrow();
+
+        assertThat(read(data, false)).hasSize(50);
+        assertThatIllegalArgumentException().isThrownBy(() -> read(data, true));
     }
 }

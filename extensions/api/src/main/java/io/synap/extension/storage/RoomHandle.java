@@ -9,6 +9,7 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
@@ -53,6 +54,10 @@ public sealed class RoomHandle permits CompactedTable {
     /** As {@link #getOrCreate(RoomSettings)}, with history on disk. That must be {@linkplain ExtensionHistory#isAvailable available}. */
     public boolean getOrCreate(RoomSettings settings, long memoryBytes) {
         return rooms.getOrCreate(name, settings, memoryBytes);
+    }
+
+    public RoomHistory history() {
+        return rooms.history(name);
     }
 
     public void deleteIfExists() {

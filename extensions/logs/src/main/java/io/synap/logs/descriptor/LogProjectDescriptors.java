@@ -33,20 +33,25 @@ public final class LogProjectDescriptors {
     public static final Field RETENTION_BYTES = integer(
                     "retention_bytes", "How many compressed bytes of records are kept; 0 for no limit.")
             .range(0, 1L << 50);
+    public static final Field MEMORY_BYTES = integer(
+                    "memory_bytes",
+                    "How many bytes of records stay in memory, with older ones on disk; 0 keeps all in memory.")
+            .range(0, 1L << 50);
     private static final Field EVENTS = integer("events", "The number of batches.");
     static final Field FIRST_MS = integer("first_ms", "When its first line was received.");
     static final Field LAST_MS = integer("last_ms", "When its last line was received.");
     static final Field PATTERNS = integer("patterns", "The number of patterns.");
 
-    private static final FieldSchema SETTINGS =
-            FieldSchema.of(LogCommandFields.NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES);
+    private static final FieldSchema SETTINGS = FieldSchema.of(
+            LogCommandFields.NAME, DESCRIPTION, TIME_ZONE, RETENTION_MS, RETENTION_BYTES, optional(MEMORY_BYTES));
     private static final FieldSchema PROJECT_TYPE = type(
             "Project",
             ID,
             SETTINGS,
             LogCommandFields.CREATED_MS,
             LogCommandFields.UPDATED_MS,
-            optional(LogCommandFields.DELETED_MS));
+            optional(LogCommandFields.DELETED_MS),
+            optional(integer("evicted_ms", "When logs.history_bytes_max last cut its retention short, to the hour.")));
     private static final FieldSchema BACKLOG_TYPE = type(
             "Backlog",
             EVENTS,
@@ -68,6 +73,7 @@ public final class LogProjectDescriptors {
             "StoredRecords",
             EVENTS,
             BYTES,
+            optional(integer("sealed_bytes", "How many of these bytes are on disk.")),
             integer("oldest_ms", "When the oldest batch was stored.").orNull());
     static final Field RECORDS = field("records", STORED_RECORDS_TYPE, "What is stored.");
 

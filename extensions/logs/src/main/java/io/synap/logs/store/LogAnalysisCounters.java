@@ -48,6 +48,12 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     public volatile LongSupplier storedBytesMax = () -> 0;
     public volatile LongSupplier evictions = () -> 0;
 
+    /** Of the {@link LogHistoryQuota}; they are measured every few seconds. */
+    public final AtomicLong historyBytes = new AtomicLong();
+
+    public final AtomicLong historyBytesMax = new AtomicLong();
+    public final LongAdder historyEvictions = new LongAdder();
+
     public final AtomicLong loadedProjects = new AtomicLong();
 
     /** The compressed input of all projects that is not committed; it is measured every few seconds. */
@@ -154,10 +160,22 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
                 "logs_budget_evictions_total",
                 "How often the budget removed records before their retention.",
                 evictions.getAsLong());
+        collectHistory(to);
         ai.collect(to);
         to.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
             points.add(runningSources, "state", "running");
             points.add(failingSources, "state", "failing");
         });
+    }
+
+    private void collectHistory(MetricScrapeSink to) {
+        to.gauge("logs_history_bytes", "Records and requests of projects with history, and their limit.", points -> {
+            points.add(historyBytes, "type", "stored");
+            points.add(historyBytesMax, "type", "stored_max");
+        });
+        to.counter(
+                "logs_history_evictions_total",
+                "How often logs.history_bytes_max removed records before their retention.",
+                historyEvictions);
     }
 }

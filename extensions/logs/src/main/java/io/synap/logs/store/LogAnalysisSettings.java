@@ -25,7 +25,7 @@ import java.util.Map;
  * @param allowedFolders below which files may be followed
  * @param commands the programs that sources may run, by name
  * @param allowedHosts that sources may poll
- * @param requestRetentionBytes of the request records of a project
+ * @param requestRetentionBytes of the request records of a project without history
  */
 public record LogAnalysisSettings(
         int workerThreads,
@@ -49,4 +49,5 @@ public record LogAnalysisSettings(
         List<Path> allowedFolders,
         Map<String, String> commands,
         List<String> allowedHosts,
-        long requestRetentionBytes) {}
+        long requestRetentionBytes,
+        LogHistorySettings history) {}

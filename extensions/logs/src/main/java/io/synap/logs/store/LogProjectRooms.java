@@ -106,10 +106,10 @@ public record LogProjectRooms(SynapClient client, String project) {
         return ReservedNames.PREFIX + level + "-windows:" + project;
     }
 
-    /** Creates the rooms, or changes how many records are kept; 0 is no limit. */
-    public void create(Duration age, long bytes) {
+    /** Creates those of the three rooms that are missing. Records then have no retention. */
+    public void create() {
         state().create();
-        records().getOrCreate(RoomSettings.unchanged().keepFor(age).keepBytes(bytes));
+        records().getOrCreate(RoomSettings.unchanged());
         if (input().getOrCreate(RoomSettings.unchanged())) {
             // The rooms start at a stream id of this moment, so they refuse a worker of an earlier project with this
             // id. The trim removes what such a worker has written since they were created.

@@ -5,6 +5,7 @@ import io.synap.client.room.RoomSettings;
 import io.synap.extension.command.ExtensionCommandFields;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.redaction.TextRedactor;
+import io.synap.extension.storage.ExtensionHistory;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.extension.storage.RoomHandle;
 import io.synap.protocol.command.Permission;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 
 /** The projects, shared by a server's commands and sources. Thread-safe. */
 public record LogProjectStore(
@@ -22,6 +24,7 @@ public record LogProjectStore(
         ProjectMetadataStore metadata,
         LogAnalysisSettings settings,
         ExtensionStorageBudget capacity,
+        ExtensionHistory history,
         LogAnalysisCounters counters,
         Clock clock) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
@@ -72,6 +75,15 @@ public record LogProjectStore(
 
     /** A project with the default settings, which is not stored yet. */
     public LogProjectDefinition newProject(String id) {
+        return newProject(id, defaultMemoryBytes());
+    }
+
+    public long defaultMemoryBytes() {
+        return history.isAvailable() ? settings.history().memoryBytes() : 0;
+    }
+
+    /** The same with this {@code memory_bytes}, on which the default retention depends. */
+    public LogProjectDefinition newProject(String id, long memoryBytes) {
         long now = clock.millis();
         return new LogProjectDefinition(
                 checkId("project", id),
@@ -79,29 +91,54 @@ public record LogProjectStore(
                 "",
                 "UTC",
                 settings.retention().toMillis(),
-                settings.retentionBytes(),
+                memoryBytes > 0 ? settings.history().retentionBytes() : settings.retentionBytes(),
                 now,
                 now,
+                0,
+                memoryBytes,
                 0);
     }
 
     /** Creates or changes a project and its rooms. */
     public void save(LogProjectDefinition project) {
-        new LogProjectRooms(client, project.id())
-                .create(Duration.ofMillis(project.retentionMillis()), project.retentionBytes());
-        RoomHandle requests = new RoomHandle(client, LogProjectRooms.REQUESTS + project.id());
-        if (requests.infoIfExists().isPresent()) {
-            requests.getOrCreate(requestRetention(project));
+        LogProjectRooms rooms = new LogProjectRooms(client, project.id());
+        RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + project.id());
+        // The records first, because the server can refuse their history.
+        configure(rooms.records(), project, project.retentionBytes());
+        rooms.create();
+        boolean hasRequests = requests.infoIfExists().isPresent();
+        if (hasRequests) {
+            createRequestRoom(project);
+        }
+        for (RoomHandle room : hasRequests ? List.of(rooms.records(), requests) : List.of(rooms.records())) {
+            // Only if it is set: any memory_bytes raises the feature level, also 0.
+            if (!project.hasHistory() && room.history().memoryBytesMax() > 0) {
+                room.getOrCreate(RoomSettings.unchanged(), 0);
+            }
         }
         metadata.put(ProjectMetadataStore.PROJECTS, project.id(), "", project);
     }
 
-    /** A project's retention of request records. */
-    public RoomSettings requestRetention(LogProjectDefinition project) {
-        long own = project.retentionBytes() == 0 ? Long.MAX_VALUE : project.retentionBytes();
-        return RoomSettings.unchanged()
+    /** Creates the room of a project's request records, or changes its retention. */
+    public void createRequestRoom(LogProjectDefinition project) {
+        long limit =
+                project.hasHistory() ? settings.history().requestRetentionBytes() : settings.requestRetentionBytes();
+        long bytes = LongStream.of(project.retentionBytes(), limit)
+                .filter(each -> each > 0)
+                .min()
+                .orElse(0);
+        configure(new RoomHandle(client, LogProjectRooms.REQUESTS + project.id()), project, bytes);
+    }
+
+    private static void configure(RoomHandle room, LogProjectDefinition project, long retentionBytes) {
+        RoomSettings retention = RoomSettings.unchanged()
                 .keepFor(Duration.ofMillis(project.retentionMillis()))
-                .keepBytes(Math.min(own, settings.requestRetentionBytes()));
+                .keepBytes(retentionBytes);
+        if (project.hasHistory()) {
+            room.getOrCreate(retention, project.memoryBytes());
+        } else {
+            room.getOrCreate(retention);
+        }
     }
 
     /**

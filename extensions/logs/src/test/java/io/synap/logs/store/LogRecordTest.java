@@ -36,6 +36,8 @@ class LogRecordTest {
         }
 
         assertThat(LogRecord.decode(LogRecord.encode(records))).isEqualTo(records);
+        assertThat(LogRecord.decode(RecordColumnEncoder.encode(records).orElseThrow()))
+                .isEqualTo(records);
     }
 
     @Test
@@ -48,8 +50,12 @@ class LogRecordTest {
                     new LokiStreamLabels(new TreeMap<>(Map.of("app", "a" + i / 3)), Map.of("n", "" + i / 2));
             records.add(new LogRecord(entry, "p1", "", sent));
         }
-        byte[] data = LogRecord.encode(records);
 
+        assertEveryChoice(LogRecord.encode(records), records);
+        assertEveryChoice(LogRecord.encodeColumns(records), records);
+    }
+
+    private static void assertEveryChoice(byte[] data, List<LogRecord> records) {
         // The ninth index is beyond the event.
         for (long choice = 0; choice < 1 << 9; choice++) {
             BitSet indexes = BitSet.valueOf(new long[] {choice});

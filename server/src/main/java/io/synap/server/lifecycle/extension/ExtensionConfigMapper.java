@@ -8,6 +8,7 @@ import io.synap.extension.settings.PublicLinkSettings;
 import io.synap.jobs.JobSettings;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogHistorySettings;
 import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.monitoring.ApiMonitorSettings;
@@ -29,6 +30,10 @@ import java.util.Optional;
 
 /** Converts the server's configuration to the settings of the extensions. Stateless. */
 public final class ExtensionConfigMapper {
+    // The default retention of a project without history.
+    private static final long RECORD_MEMORY_BYTES = 256L << 20;
+    private static final long REQUEST_MEMORY_BYTES = 64L << 20;
+
     private ExtensionConfigMapper() {}
 
     /** @param roomsBytesMax the memory for rooms; 0 for no limit */
@@ -48,6 +53,7 @@ public final class ExtensionConfigMapper {
      */
     public static LogAnalysisSettings logs(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
         LogsConfig config = all.logs();
+        long retentionBytes = config.retentionBytes().orElse(RECORD_MEMORY_BYTES);
         return new LogAnalysisSettings(
                 config.workerThreads(),
                 new SemanticSearchSettings(
@@ -63,7 +69,7 @@ public final class ExtensionConfigMapper {
                         config.indexFreeBytesMin(),
                         Duration.ofMillis(config.searchTimeoutMillis())),
                 Duration.ofDays(config.retentionDays()),
-                roomsBytesMax == 0 ? config.retentionBytes() : Math.min(config.retentionBytes(), roomsBytesMax / 4),
+                roomsBytesMax == 0 ? retentionBytes : Math.min(retentionBytes, roomsBytesMax / 4),
                 config.backlogBytesMax(),
                 config.requestBytesMax(),
                 config.uploadBytesMax(),
@@ -78,7 +84,12 @@ public final class ExtensionConfigMapper {
                 config.allowedFolders().stream().map(Path::of).toList(),
                 config.commands(),
                 config.allowedHosts(),
-                all.monitor().retentionBytes());
+                all.monitor().retentionBytes().orElse(REQUEST_MEMORY_BYTES),
+                new LogHistorySettings(
+                        config.historyMemoryBytes(),
+                        config.historyBytesMax(),
+                        config.retentionBytes().orElse(0),
+                        all.monitor().retentionBytes().orElse(0)));
     }
 
     public static RedactionSettings redaction(LogsConfig config) {

@@ -82,7 +82,7 @@ class ProjectLogConsumerTest {
     @BeforeEach
     void createAgain() {
         deleteRooms();
-        rooms.create(Duration.ZERO, 0);
+        rooms.create();
     }
 
     @Test
@@ -95,7 +95,7 @@ class ProjectLogConsumerTest {
             rooms.room(room).publish(NewEvent.of(new byte[1]).streamId("1-0"));
         }
 
-        rooms.create(Duration.ZERO, 0);
+        rooms.create();
 
         assertThat(rooms.records().events(From.first())).isEmpty();
         assertThat(rooms.state().events(From.first())).isEmpty();

@@ -136,6 +136,7 @@ class SchedulesTest {
                         store.metadata(),
                         store.settings(),
                         store.capacity(),
+                        store.history(),
                         new LogAnalysisCounters(),
                         holding.withZone(ZoneOffset.UTC)),
                 SERVER.component(JobSettings.class),

@@ -112,7 +112,14 @@ class AiGuardsTest {
         LogProjectStore shared = server.store();
         var settings = ExtensionConfigMapper.logs(SynapConfig.load(null, Map.of(), all), 0, Optional.empty());
         return new AiGateway(
-                new LogProjectStore(shared.client(), shared.metadata(), settings, shared.capacity(), counters, clock),
+                new LogProjectStore(
+                        shared.client(),
+                        shared.metadata(),
+                        settings,
+                        shared.capacity(),
+                        shared.history(),
+                        counters,
+                        clock),
                 network);
     }
 

@@ -5,6 +5,7 @@ import static io.synap.logs.descriptor.LogCommandFields.HARD;
 import static io.synap.logs.descriptor.LogCommandFields.ID;
 import static io.synap.logs.descriptor.LogCommandFields.NAME;
 import static io.synap.logs.descriptor.LogProjectDescriptors.DESCRIPTION;
+import static io.synap.logs.descriptor.LogProjectDescriptors.MEMORY_BYTES;
 import static io.synap.logs.descriptor.LogProjectDescriptors.RETENTION_BYTES;
 import static io.synap.logs.descriptor.LogProjectDescriptors.RETENTION_MS;
 import static io.synap.logs.descriptor.LogProjectDescriptors.TIME_ZONE;
@@ -49,8 +50,10 @@ public final class LogProjectCommands {
             .text("time_zone", LogProjectDefinition::timeZone)
             .integer("retention_ms", LogProjectDefinition::retentionMillis)
             .integer("retention_bytes", LogProjectDefinition::retentionBytes)
+            .integer("memory_bytes", LogProjectDefinition::memoryBytes)
             .time("created_ms", LogProjectDefinition::createdMillis)
             .time("updated_ms", LogProjectDefinition::updatedMillis)
+            .time("evicted_ms", LogProjectDefinition::evictedMillis)
             .time("deleted_ms", LogProjectDefinition::deletedMillis)
             .searching("id", "name", "description");
 
@@ -88,7 +91,8 @@ public final class LogProjectCommands {
 
     private ExtensionReply create(ExtensionRequest request) {
         String id = request.has(ID) ? request.text(ID) : idOf(request.text(NAME, ""));
-        LogProjectDefinition project = changed(store.newProject(id), request);
+        LogProjectDefinition project =
+                changed(store.newProject(id, request.integer(MEMORY_BYTES, store.defaultMemoryBytes())), request);
         request.caller().require(Permission.CONFIGURE, id);
         return metadata.exclusively(() -> {
             Optional<LogProjectDefinition> other = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
@@ -179,7 +183,9 @@ public final class LogProjectCommands {
                 project.retentionBytes(),
                 project.createdMillis(),
                 store.nowMillis(),
-                millis);
+                millis,
+                project.memoryBytes(),
+                project.evictedMillis());
     }
 
     /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
@@ -221,7 +227,9 @@ public final class LogProjectCommands {
                 request.integer(RETENTION_BYTES, project.retentionBytes()),
                 project.createdMillis(),
                 store.nowMillis(),
-                project.deletedMillis());
+                project.deletedMillis(),
+                request.integer(MEMORY_BYTES, project.memoryBytes()),
+                project.evictedMillis());
     }
 
     private static String zone(String name) {
@@ -242,6 +250,12 @@ public final class LogProjectCommands {
                 .put("retention_bytes", project.retentionBytes())
                 .put("created_ms", project.createdMillis())
                 .put("updated_ms", project.updatedMillis());
+        if (project.hasHistory()) {
+            json.put("memory_bytes", project.memoryBytes());
+        }
+        if (project.evictedMillis() != 0) {
+            json.put("evicted_ms", project.evictedMillis());
+        }
         return project.deletedMillis() == 0 ? json : json.put("deleted_ms", project.deletedMillis());
     }
 }

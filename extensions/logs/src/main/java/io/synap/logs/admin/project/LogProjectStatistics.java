@@ -50,10 +50,14 @@ final class LogProjectStatistics {
                         Math.max(
                                 0,
                                 now - input.oldest().map(Instant::toEpochMilli).orElse(now)));
-        json.putObject("records")
+        ObjectNode stored = json.putObject("records")
                 .put("events", records.length())
                 .put("bytes", records.bytes())
                 .put("oldest_ms", records.oldest().map(Instant::toEpochMilli).orElse(null));
+        long sealedBytes = rooms.records().history().sealedBytes();
+        if (sealedBytes > 0) {
+            stored.put("sealed_bytes", sealedBytes);
+        }
         Map<String, LogSourceProgress> sources = new HashMap<>(rooms.sources());
         sources.keySet().removeAll(UploadedFileMetadata.deletedIds(store.metadata(), project));
         ArrayNode shown = json.put("source_count", sources.size()).putArray("sources");

@@ -47,8 +47,8 @@ public final class UploadedFileWarnings {
         if (hasLostRecords(file)) {
             boolean isGone = firstStreamId.isEmpty() || state(file).lastMillis() < StreamIds.millis(firstStreamId);
             all.addFirst((isGone ? "Its records are" : "Its first records are")
-                    + " no longer stored. The limits are retention_bytes and retention_ms of the project, and"
-                    + " logs.stored_bytes_max.");
+                    + " no longer stored. The limits are retention_bytes and retention_ms of the project,"
+                    + " logs.history_bytes_max and logs.stored_bytes_max.");
         }
         return all;
     }

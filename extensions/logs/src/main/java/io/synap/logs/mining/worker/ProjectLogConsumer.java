@@ -96,6 +96,9 @@ final class ProjectLogConsumer {
     /** The stream id of the last event of the input that was processed; empty if the input is trimmed. */
     private String processedId = "";
 
+    /** A room with history proves that all members can read columns. A separate worker has no other way to know. */
+    private boolean writesColumns;
+
     private boolean hasChanges;
     private long changedNanos;
 
@@ -186,6 +189,7 @@ final class ProjectLogConsumer {
             var _ = rooms.input().trim(new Trim.BeforeOffset(inputOffset));
         }
         EventPage<byte[]> page = read(rooms.input(), inputOffset);
+        writesColumns = !page.events().isEmpty() && rooms.records().history().memoryBytesMax() > 0;
         for (RoomEvent<byte[]> event : page.events()) {
             boolean isAwaited = process(event);
             inputOffset = event.offset() + 1;
@@ -295,7 +299,8 @@ final class ProjectLogConsumer {
 
     private void append(
             RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
-        NewEvent<byte[]> event = NewEvent.of(LogRecord.encode(records))
+        NewEvent<byte[]> event = NewEvent.of(
+                        writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encode(records))
                 .type(LogRecord.TYPE)
                 .source(batch.source())
                 .field(LogRecord.TIMES, LogRecord.timesOf(records, receivedMillis))

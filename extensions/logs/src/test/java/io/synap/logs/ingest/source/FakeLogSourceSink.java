@@ -7,6 +7,7 @@ import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.AnalysisRetention;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisSettings;
+import io.synap.logs.store.LogHistorySettings;
 import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.SemanticSearchSettings;
 import io.synap.protocol.error.ErrorCode;
@@ -18,6 +19,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Stores the commits of one source, and lets them fail. */
 final class FakeLogSourceSink implements LogSourceSink {
@@ -56,7 +58,8 @@ final class FakeLogSourceSink implements LogSourceSink {
                 folders,
                 Map.of(),
                 hosts,
-                0));
+                0,
+                new LogHistorySettings(0, OptionalLong.empty(), 0, 0)));
     }
 
     @Override
