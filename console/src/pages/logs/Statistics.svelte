@@ -16,7 +16,7 @@
     evicted_patterns: number;
     problems: Counts;
     backlog: { bytes: number; bytes_max: number; age_ms: number };
-    records: { bytes: number; oldest_ms?: number };
+    records: { bytes: number; sealed_bytes?: number; oldest_ms?: number };
     source_count: number;
     sources: Sender[];
   }

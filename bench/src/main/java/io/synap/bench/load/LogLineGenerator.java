@@ -1,12 +1,12 @@
 package io.synap.bench.load;
 
-import java.time.format.DateTimeFormatter;
-import java.time.ZoneOffset;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.Writer;
 import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -41,7 +41,8 @@ public final class LogLineGenerator {
     private static final DateTimeFormatter LOCAL_TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
 
-    private static final List<String> THREADS = List.of("http-nio-8080-exec-", "http-nio-8080-exec-", "worker-", "scheduler-");
+    private static final List<String> THREADS =
+            List.of("http-nio-8080-exec-", "http-nio-8080-exec-", "worker-", "scheduler-");
     private static final List<String> CLASSES = List.of("Controller", "Service", "Repository", "Client");
     private static final List<String> METHODS = List.of("handle", "load", "save", "execute", "invoke", "retry");
     private static final List<String> EXCEPTIONS = List.of(
@@ -106,8 +107,17 @@ public final class LogLineGenerator {
             fill(oneOf(EXCEPTIONS), text.append('\n'));
             for (int frames = random.nextInt(5, 25); frames > 0; frames--) {
                 String type = oneOf(CLASSES);
-                text.append("\n\tat com.shop.").append(service).append('.').append(type).append('.').append(oneOf(METHODS));
-                text.append('(').append(type).append(".java:").append(random.nextInt(20, 400)).append(')');
+                text.append("\n\tat com.shop.")
+                        .append(service)
+                        .append('.')
+                        .append(type)
+                        .append('.')
+                        .append(oneOf(METHODS));
+                text.append('(')
+                        .append(type)
+                        .append(".java:")
+                        .append(random.nextInt(20, 400))
+                        .append(')');
             }
         }
         text.append('\n');

@@ -1,6 +1,5 @@
 package io.synap.bench.row;
 
-import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.bench.harness.BenchSampleCollector;
 import io.synap.bench.harness.BenchmarkEnvironment;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
 /** A Synap server, and ways to measure it over its public API. Confined to the measuring thread. */
 public final class ApiBenchmarkContext {
@@ -68,7 +68,11 @@ public final class ApiBenchmarkContext {
     public static BenchmarkScenario row(Function<Boolean, String[]> settings, Script script) {
         return env -> {
             env.assumeStartable();
-            script.run(new ApiBenchmarkContext(env, env.startOurs(BenchPersistenceMode.EVERYSEC, settings.apply(env.settings().quick()))));
+            script.run(new ApiBenchmarkContext(
+                    env,
+                    env.startOurs(
+                            BenchPersistenceMode.EVERYSEC,
+                            settings.apply(env.settings().quick()))));
         };
     }
 

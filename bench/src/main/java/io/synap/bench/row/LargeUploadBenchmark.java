@@ -35,12 +35,24 @@ public final class LargeUploadBenchmark {
 
         CpuStopwatch watch = run.stopwatch();
         long start = System.nanoTime();
-        String file = api.upload(project + "/files?name=shop.log", log).path("id").asText();
-        run.await("committed entries", entries, () -> api.get(project + "/streaming/stats").path("entries").asLong());
-        run.add("logs.upload.mined", "upload and mining of %,.0f MB".formatted(fileBytes / 1e6), "s", secondsSince(start));
+        String file =
+                api.upload(project + "/files?name=shop.log", log).path("id").asText();
+        run.await(
+                "committed entries",
+                entries,
+                () -> api.get(project + "/streaming/stats").path("entries").asLong());
+        run.add(
+                "logs.upload.mined",
+                "upload and mining of %,.0f MB".formatted(fileBytes / 1e6),
+                "s",
+                secondsSince(start));
         run.await("indexed records", entries, () -> (long) run.server().metric("synap_logs_indexed_records_total"));
         run.add("logs.upload.indexed", "until it is indexed", "s", secondsSince(start));
-        run.add("logs.upload.cpu", "upload, mining and indexing", "µs CPU/record", watch.per(entries).serverMicros());
+        run.add(
+                "logs.upload.cpu",
+                "upload, mining and indexing",
+                "µs CPU/record",
+                watch.per(entries).serverMicros());
 
         start = System.nanoTime();
         long analysed = analyse(run, project, file);
@@ -48,27 +60,40 @@ public final class LargeUploadBenchmark {
         run.add("logs.upload.whole", "records in the analysis", "%", 100.0 * analysed / entries);
         require(analysed == entries, "the analysis has " + analysed + " of " + entries + " records");
 
-        double records = api.get(project + "/streaming/stats").at("/records/bytes").asDouble();
+        double records =
+                api.get(project + "/streaming/stats").at("/records/bytes").asDouble();
         double index = run.server().metric("synap_logs_index_bytes");
         run.add("logs.upload.records", "records / gzip -1", "×", records / gzipBytes);
         run.add("logs.upload.disk", "records and index / file", "×", (records + index) / fileBytes);
-        run.add("logs.upload.resident", "peak resident memory", "MiB", run.server().residentKibMax() / 1024.0);
+        run.add(
+                "logs.upload.resident",
+                "peak resident memory",
+                "MiB",
+                run.server().residentKibMax() / 1024.0);
     }
 
     /** Returns the number of records in the result. */
     private static long analyse(ApiBenchmarkContext run, String project, String file) throws IOException {
-        String id = run.api().post(project + "/analyses", "{\"file\":\"" + file + "\"}").path("id").asText();
+        String id = run.api()
+                .post(project + "/analyses", "{\"file\":\"" + file + "\"}")
+                .path("id")
+                .asText();
         String path = project + "/analyses/" + id;
         run.await("percent of the analysis", 100, () -> {
             JsonNode analysis = run.api().get(path);
             require(!analysis.path("status").asText().equals("failed"), "the analysis has failed: " + analysis);
-            return analysis.has("result") && analysis.path("status").asText().equals("completed") ? 100 : Math.min(99, analysis.path("progress").asLong());
+            return analysis.has("result") && analysis.path("status").asText().equals("completed")
+                    ? 100
+                    : Math.min(99, analysis.path("progress").asLong());
         });
         return run.api().get(path).path("records").asLong();
     }
 
     private static long gzipBytes(ApiBenchmarkContext run, Path log) throws IOException, InterruptedException {
-        var _ = run.env().children().start(new ProcessBuilder("gzip", "-1", "-k", log.toString())).awaitSuccess("gzip", Duration.ofMinutes(10));
+        var _ = run.env()
+                .children()
+                .start(new ProcessBuilder("gzip", "-1", "-k", log.toString()))
+                .awaitSuccess("gzip", Duration.ofMinutes(10));
         Path compressed = log.resolveSibling(log.getFileName() + ".gz");
         long bytes = Files.size(compressed);
         Files.delete(compressed);

@@ -1,6 +1,5 @@
 package io.synap.bench.suite;
 
-import io.synap.bench.row.LargeUploadBenchmark;
 import io.synap.bench.broker.AmqpBenchClient;
 import io.synap.bench.broker.BrokerBenchClient;
 import io.synap.bench.broker.JetStreamClient;
@@ -45,6 +44,7 @@ import io.synap.bench.row.KeyMemoryBenchmark;
 import io.synap.bench.row.KeyspaceGrowthBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
 import io.synap.bench.row.KvStoresBenchmark.Store;
+import io.synap.bench.row.LargeUploadBenchmark;
 import io.synap.bench.row.LatencyBenchmark;
 import io.synap.bench.row.LeaderKillBenchmark;
 import io.synap.bench.row.LiveTailBenchmark;

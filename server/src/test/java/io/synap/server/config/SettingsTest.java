@@ -83,7 +83,12 @@ class SettingsTest {
                         new RateLimitConfig(false, RateLimitPreset.NONE, 1000, 100, 10, 60),
                         defaultLogs(),
                         new MonitorConfig(
-                                List.of(), "synap", OptionalLong.empty(), Optional.empty(), Optional.empty(), defaultWindows()),
+                                List.of(),
+                                "synap",
+                                OptionalLong.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                defaultWindows()),
                         new ReplayConfig(List.of(), List.of(), 10_000, 8, "secrets", 64 << 10, 100, 72, 32 << 20),
                         new JobsConfig(List.of(), 5000, 1000, false)));
     }
@@ -140,7 +145,10 @@ class SettingsTest {
                 Optional.empty(),
                 "personal",
                 Map.of(),
-7, OptionalLong.empty(), 1 << 20, OptionalLong.empty(),
+                7,
+                OptionalLong.empty(),
+                1 << 20,
+                OptionalLong.empty(),
                 16 << 20,
                 256 << 20,
                 5000,

@@ -31,14 +31,18 @@ class LogHistoryTest {
 
     private LogServerFixture start(String... sets) {
         return LogServerFixture.start(Stream.concat(
-                        Stream.of("persistence.enabled=true", "persistence.segment_bytes=4mb", "persistence.dir=" + folder),
+                        Stream.of(
+                                "persistence.enabled=true",
+                                "persistence.segment_bytes=4mb",
+                                "persistence.dir=" + folder),
                         Stream.of(sets))
                 .toArray(String[]::new));
     }
 
     /** A line takes about 2 KB as a record. */
     private static String upload(LogServerFixture server, String project, int lines) {
-        JsonNode file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(lines)).ok();
+        JsonNode file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(lines))
+                .ok();
         assertThat(file.path("status").asText()).isEqualTo("completed");
         return file.path("id").asText();
     }
@@ -46,7 +50,9 @@ class LogHistoryTest {
     private static void sendRequests(LogServerFixture server, int count) {
         long now = System.currentTimeMillis();
         new RequestRecordStore(server.store(), "shop")
-                .append(IntStream.range(0, count).mapToObj(i -> HttpRequestRecord.of(now, "GET", "/a", 200, i % 7)).toList());
+                .append(IntStream.range(0, count)
+                        .mapToObj(i -> HttpRequestRecord.of(now, "GET", "/a", 200, i % 7))
+                        .toList());
     }
 
     private static JsonNode stored(LogServerFixture server, String project) {
@@ -58,7 +64,10 @@ class LogHistoryTest {
     }
 
     private static List<Boolean> formats(RoomHandle room) {
-        return room.events(From.first()).map(event -> ColumnBatch.isColumnar(event.value())).distinct().toList();
+        return room.events(From.first())
+                .map(event -> ColumnBatch.isColumnar(event.value()))
+                .distinct()
+                .toList();
     }
 
     @Test
@@ -74,12 +83,19 @@ class LogHistoryTest {
             Eventually.until(() -> stored(server, SHOP).path("sealed_bytes").asLong() > 2 << 20);
         }
         try (LogServerFixture server = start(budget)) {
-            JsonNode analysis = server.post(SHOP + "/analyses", "{\"wait\":true,\"file\":\"" + file + "\"}").ok();
-            Eventually.untilAskingRarely(() -> server.get(SHOP + "/analyses/" + analysis.path("id").asText()).ok().path("records").asLong() == 3000);
+            JsonNode analysis = server.post(SHOP + "/analyses", "{\"wait\":true,\"file\":\"" + file + "\"}")
+                    .ok();
+            Eventually.untilAskingRarely(
+                    () -> server.get(SHOP + "/analyses/" + analysis.path("id").asText())
+                                    .ok()
+                                    .path("records")
+                                    .asLong()
+                            == 3000);
             assertThat(exportedRecords(server)).isEqualTo(3010);
 
             server.delete(SHOP + "/files/" + file + "?hard=true").ok();
-            Eventually.untilAskingRarely(() -> stored(server, SHOP).path("bytes").asLong() < 100_000);
+            Eventually.untilAskingRarely(
+                    () -> stored(server, SHOP).path("bytes").asLong() < 100_000);
             assertThat(exportedRecords(server)).isEqualTo(10);
         }
     }
@@ -108,10 +124,14 @@ class LogHistoryTest {
             assertThat(formats(rooms.records())).containsExactly(false, true);
             assertThat(formats(requests)).containsExactly(false, true);
             assertThat(exportedRecords(server)).isEqualTo(7);
-            assertThat(server.get("/api/v1/monitor/requests?project=shop&limit=1000").ok().path("data")).hasSize(300);
+            assertThat(server.get("/api/v1/monitor/requests?project=shop&limit=1000")
+                            .ok()
+                            .path("data"))
+                    .hasSize(300);
 
             server.send("PUT", SHOP, "{\"memory_bytes\":0}").ok();
-            assertThat(List.of(rooms.records(), requests)).allMatch(room -> room.history().memoryBytesMax() == 0);
+            assertThat(List.of(rooms.records(), requests))
+                    .allMatch(room -> room.history().memoryBytesMax() == 0);
         }
     }
 
@@ -129,10 +149,13 @@ class LogHistoryTest {
 
             quota.enforce();
 
-            assertThat(stored(server, SHOP).path("bytes").asLong() + stored(server, small).path("bytes").asLong()).isBetween(900_000L, 1L << 20);
+            assertThat(stored(server, SHOP).path("bytes").asLong()
+                            + stored(server, small).path("bytes").asLong())
+                    .isBetween(900_000L, 1L << 20);
             Eventually.until(() -> server.get(SHOP).ok().has("evicted_ms"));
             assertThat(server.get(SHOP + "/files/" + file).text()).contains("logs.history_bytes_max");
-            assertThat(List.of(small, inMemory)).noneMatch(project -> server.get(project).ok().has("evicted_ms"));
+            assertThat(List.of(small, inMemory))
+                    .noneMatch(project -> server.get(project).ok().has("evicted_ms"));
         }
     }
 
@@ -141,9 +164,13 @@ class LogHistoryTest {
         LogServerFixture server = LogServerFixture.shared();
         String id = LogServerFixture.newId();
 
-        assertThat(server.get(PROJECTS + "/" + server.newProject()).ok().has("memory_bytes")).isFalse();
-        assertThat(server.post(PROJECTS, "{\"id\":\"" + id + "\",\"memory_bytes\":1048576}").text()).contains("persistence");
+        assertThat(server.get(PROJECTS + "/" + server.newProject()).ok().has("memory_bytes"))
+                .isFalse();
+        assertThat(server.post(PROJECTS, "{\"id\":\"" + id + "\",\"memory_bytes\":1048576}")
+                        .text())
+                .contains("persistence");
         assertThat(server.get(PROJECTS + "/" + id).status()).isEqualTo(404);
-        assertThat(new LogProjectRooms(server.client(), id).state().infoIfExists()).isEmpty();
+        assertThat(new LogProjectRooms(server.client(), id).state().infoIfExists())
+                .isEmpty();
     }
 }
