@@ -52,6 +52,7 @@ public final class DataNode {
     private final ShardGroupTopology groups;
     private final LongScriptLocks longScriptLocks;
     volatile TransactionSizeLimit transactionLimit = TransactionSizeLimit.DEFAULT;
+
     private final KeyChangeNotifier keyChanges = new KeyChangeNotifier();
     private final ShardTransactionLocks replaying;
     private final @Nullable WriteAheadLog log;

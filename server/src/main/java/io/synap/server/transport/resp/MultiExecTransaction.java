@@ -8,6 +8,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
@@ -165,6 +166,8 @@ public final class MultiExecTransaction {
         if (growth > 0) {
             access.admitEntry(growth, 0, 0);
         }
+        int database = call.caller().client().database();
+        long replyLimit = call.reply().limit();
         access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
             if (watch != null && watch.isBroken(access)) {
@@ -172,6 +175,11 @@ public final class MultiExecTransaction {
             } else {
                 executeAll(call);
             }
+        } catch (HistoryMissException miss) {
+            // EXEC is repeated from its first command.
+            call.caller().client().select(database);
+            call.reply().limit(replyLimit);
+            throw miss;
         } finally {
             access.commit();
         }
@@ -208,6 +216,8 @@ public final class MultiExecTransaction {
     private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
         try {
             return call.loop().atomic().execute(call.caller(), arguments);
+        } catch (HistoryMissException miss) {
+            throw miss;
         } catch (SynapException busy) {
             call.reply().error(busy);
             return true;
