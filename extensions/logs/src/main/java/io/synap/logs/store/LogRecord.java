@@ -44,6 +44,9 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     /** A field of the event: the time of receipt in milliseconds, if that is not the time in its stream id. */
     public static final String RECEIVED = "received";
 
+    /** A record whose time is later than its receipt by more than this counts as {@link IngestProblem#WRONG_TIME}. */
+    public static final long AHEAD_MILLIS_MAX = 15 * 60_000;
+
     private static final Map<String, LogEntryLevel> LEVELS = Stream.of(LogEntryLevel.values())
             .collect(Collectors.toUnmodifiableMap(LogEntryLevel::text, level -> level));
 

@@ -2,6 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
+import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
@@ -138,7 +139,14 @@ final class ExtensionMemoryUsage {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean counts = name.startsWith(ReservedNames.PREFIX);
         if (counts && !name.startsWith(BENCHMARK)) {
-            entry(name, room).add(bytes);
+            Entry entry = entry(name, room);
+            // Sealing frees neither outlines nor less than a run, so many small projects must be refused in the end.
+            long pinned = room == null || room.config().memoryBytes() == 0
+                    ? 0
+                    : Math.min(bytes, room.outlineBytes() + ShardHistory.RUN_BYTES_MIN);
+            entry.add(bytes - pinned);
+            all.bytes.merge(Kind.PINNED, pinned, Long::sum);
+            entry.ofProject.bytes.merge(Kind.PINNED, pinned, Long::sum);
         }
         return counts;
     }

@@ -3,10 +3,13 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.client.room.From;
 import io.synap.extension.columns.ColumnBatch;
 import io.synap.extension.http.HttpRequestRecord;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.records.FilteredLogScan;
 import io.synap.logs.store.LogHistoryQuota;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.monitoring.request.RequestRecordStore;
@@ -16,6 +19,8 @@ import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
 import io.synap.server.lifecycle.TestServer;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -97,6 +102,55 @@ class LogHistoryTest {
             Eventually.untilAskingRarely(
                     () -> stored(server, SHOP).path("bytes").asLong() < 100_000);
             assertThat(exportedRecords(server)).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void aScanSkipsHistoryThatCannotMatch() {
+        try (LogServerFixture server = start()) {
+            server.post(PROJECTS, "{\"id\":\"shop\",\"memory_bytes\":262144}").ok();
+            upload(server, SHOP, 600);
+            String last = upload(server, SHOP, 2);
+            Eventually.until(() -> stored(server, SHOP).has("sealed_bytes"));
+            Instant later = Instant.now().plus(Duration.ofHours(1));
+            ObjectNode fromLater = SnakeCaseJson.object().put("from", later.toEpochMilli());
+
+            assertThat(scan(server, SnakeCaseJson.object().put("source", last))).isEqualTo(new Scan(2, 1));
+            assertThat(scan(server, fromLater)).isEqualTo(new Scan(0, 0));
+            assertThat(scan(server, SnakeCaseJson.object().put("from", System.currentTimeMillis() - 600_000))
+                            .records())
+                    .isEqualTo(602);
+
+            server.post(SHOP + "/files?wait=true", later.plusSeconds(1) + " INFO ahead of its receipt\n")
+                    .ok();
+            assertThat(scan(server, fromLater).records()).isEqualTo(1);
+        }
+    }
+
+    private record Scan(int records, int batches) {}
+
+    private static Scan scan(LogServerFixture server, ObjectNode filters) {
+        FilteredLogScan scan = new FilteredLogScan(server.store(), "shop", filters);
+        int[] counts = new int[4];
+        scan.forEach(_ -> counts[0]++, _ -> ++counts[1] > 0);
+        scan.forEachNewestFirst(_ -> counts[2]++, _ -> ++counts[3] > 0);
+        assertThat(new Scan(counts[2], counts[3])).isEqualTo(new Scan(counts[0], counts[1]));
+        return new Scan(counts[0], counts[1]);
+    }
+
+    @Test
+    void projectsThatAreTooSmallToSealCannotExceedTheBudget() {
+        try (LogServerFixture server = start("logs.stored_bytes_max=4mb")) {
+            List<String> projects =
+                    Stream.generate(server::newProject).limit(16).toList();
+
+            List<Integer> statuses = projects.stream()
+                    .map(id -> server.post(PROJECTS + "/" + id + "/files?wait=true", LogsBudgetTest.lines(90))
+                            .status())
+                    .toList();
+
+            assertThat(statuses.getFirst()).isLessThan(300);
+            assertThat(statuses.getLast()).isEqualTo(507);
         }
     }
 

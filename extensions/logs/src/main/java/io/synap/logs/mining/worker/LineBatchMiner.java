@@ -20,7 +20,6 @@ import org.slf4j.LoggerFactory;
 /** Turns the lines of one batch into records. A line that makes parsing or mining fail is kept whole. Confined to one thread. */
 final class LineBatchMiner {
     private static final Logger LOG = LoggerFactory.getLogger(LineBatchMiner.class);
-    private static final long AHEAD_MILLIS_MAX = Duration.ofMinutes(15).toMillis();
     private static final long BEHIND_MILLIS_MAX = Duration.ofDays(30).toMillis();
 
     final List<LogRecord> records = new ArrayList<>();
@@ -107,7 +106,7 @@ final class LineBatchMiner {
         }
         long ahead = entry.timeNanos() / 1_000_000 - receivedMillis;
         if (parsed.timeNanos() != 0
-                && (ahead > AHEAD_MILLIS_MAX || (-ahead > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
+                && (ahead > LogRecord.AHEAD_MILLIS_MAX || (-ahead > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
             count(IngestProblem.WRONG_TIME, entry.lines());
         }
     }

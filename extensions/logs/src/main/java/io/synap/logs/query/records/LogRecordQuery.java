@@ -141,6 +141,11 @@ public final class LogRecordQuery {
         hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
+    /** No record before this time passes; Long.MIN_VALUE without such a filter. */
+    long fromMillis() {
+        return fromMillis;
+    }
+
     private static long bound(ObjectNode arguments, String name, long otherwise) {
         return arguments.hasNonNull(name)
                 ? ListQuerySchema.millis(name, arguments.get(name).asText())
