@@ -56,8 +56,16 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** Whether an event can have records from one time to before another. */
     public static boolean canOverlap(RoomEvent<byte[]> event, long fromMillis, long toMillis) {
+        long[] times = timesOf(event);
+        return times[0] < toMillis && times[1] >= fromMillis;
+    }
+
+    /** The earliest and the latest time that the records of an event can have, in milliseconds. */
+    public static long[] timesOf(RoomEvent<byte[]> event) {
         String[] times = event.fields().getOrDefault(TIMES, "").split(" ", -1);
-        return times.length != 2 || (Long.parseLong(times[0]) < toMillis && Long.parseLong(times[1]) >= fromMillis);
+        return times.length == 2
+                ? new long[] {Long.parseLong(times[0]), Long.parseLong(times[1])}
+                : new long[] {Long.MIN_VALUE, Long.MAX_VALUE};
     }
 
     /** A record whose protocol has no labels. */

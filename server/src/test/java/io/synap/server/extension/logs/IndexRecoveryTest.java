@@ -42,6 +42,12 @@ class IndexRecoveryTest {
         }
     }
 
+    private static List<Path> partitionsOf(Path index) throws IOException {
+        try (Stream<Path> files = Files.list(index)) {
+            return files.toList();
+        }
+    }
+
     private static void copy(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         for (Path file : filesOf(from)) {
@@ -51,7 +57,13 @@ class IndexRecoveryTest {
 
     /** Overwrites all but the ends of each segment. */
     private static void damage(Path index) throws IOException {
-        for (Path file : filesOf(index)) {
+        for (Path partition : partitionsOf(index)) {
+            damageSegments(partition);
+        }
+    }
+
+    private static void damageSegments(Path partition) throws IOException {
+        for (Path file : filesOf(partition)) {
             if (file.toString().endsWith(".cfs")) {
                 try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
                     byte[] noise = new byte[(int) open.length() - 64];
@@ -94,7 +106,9 @@ class IndexRecoveryTest {
                     () -> server.store().counters().indexBehindSeconds.get() > 0);
         }
         Files.move(index("backup"), folder.resolve("unused"));
-        copy(index("data"), index("backup"));
+        for (Path partition : partitionsOf(index("data"))) {
+            copy(partition, index("backup").resolve(partition.getFileName()));
+        }
         try (LogServerFixture server = start("backup", "0")) {
             SearchFixture project = new SearchFixture(server, id);
             project.await(2);

@@ -9,6 +9,8 @@ import java.util.function.Predicate;
 
 /** Coordinates searches and the {@link LogIndexer}: the projects they wait for, and the published view. Thread-safe. */
 final class IndexRefreshCoordinator {
+    final PartitionReaderCache readers = new PartitionReaderCache();
+
     private final Set<String> wanted = new HashSet<>();
     private LogIndexView view = LogIndexView.NONE;
     private LogIndexStatus status = new LogIndexStatus(LogIndexStatus.State.STARTING, "", 0, "");
@@ -17,7 +19,7 @@ final class IndexRefreshCoordinator {
     private boolean closed;
 
     /**
-     * Asks for a view that is current, and returns the present one after this time. It must be closed.
+     * Asks for a view that is current, and returns the present one after this time.
      *
      * @param isFar whether a view lacks too much to wait for
      */
@@ -36,7 +38,7 @@ final class IndexRefreshCoordinator {
             long seen = published;
             waitUntil(() -> published != seen || isPaused(), left);
         }
-        return view.retain();
+        return view;
     }
 
     private boolean isPaused() {
@@ -76,16 +78,10 @@ final class IndexRefreshCoordinator {
         }
     }
 
-    /** Takes over the reference. */
-    void publish(LogIndexView next) {
-        LogIndexView before;
-        synchronized (this) {
-            before = view;
-            view = next;
-            published++;
-            notifyAll();
-        }
-        before.close();
+    synchronized void publish(LogIndexView next) {
+        view = next;
+        published++;
+        notifyAll();
     }
 
     /** Waits for work; false if the indexer must end. */

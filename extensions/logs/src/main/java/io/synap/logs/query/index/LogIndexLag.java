@@ -7,7 +7,7 @@ import io.synap.extension.text.SnakeCaseJson;
  * The indexing lag of a project. Immutable.
  *
  * @param batches events of up to 500 records that are not indexed
- * @param millis for how long the oldest of them has waited
+ * @param millis for how long the oldest of them has waited, without those of earlier days that are backfilled
  */
 public record LogIndexLag(LogIndexStatus status, long batches, long millis) {
     /** As answers show it. */

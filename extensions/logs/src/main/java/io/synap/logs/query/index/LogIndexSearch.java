@@ -8,17 +8,11 @@ import io.synap.logs.store.LogProjectRooms;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.lucene.index.DirectoryReader;
-import org.apache.lucene.index.DocValuesSkipper;
-import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.index.NumericDocValues;
-import org.apache.lucene.index.Term;
-import org.apache.lucene.util.Bits;
 import org.apache.lucene.util.FixedBitSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,93 +42,56 @@ public final class LogIndexSearch implements AutoCloseable {
         boolean read(Found record, SearchHit hit);
     }
 
+    private interface PartWork {
+        void run(SliceSearcher.Part part) throws IOException;
+    }
+
     private interface Work {
         void run() throws IOException;
     }
 
-    /** A segment with the documents that can pass, which are found when they are first needed. */
-    final class Part {
-        final LuceneSegmentSearcher segment;
-        private SearchPredicate.@Nullable Match match;
-
-        private Part(LuceneSegmentSearcher segment) {
-            this.segment = segment;
-        }
-
-        SearchPredicate.Match match() throws IOException {
-            segment.checkTime();
-            if (match == null) {
-                match = criteria.condition.match(segment, scope(segment));
-            }
-            return match;
-        }
-    }
-
     private final LogSearchCriteria criteria;
     private final IndexRefreshCoordinator refreshCoordinator;
-    private final LogIndexView view;
-    private final LogIndexCheckpoint position;
-    private final Set<String> hidden;
     private final LogIndexLag lag;
+    private final boolean isIncomplete;
     private final SearchHitFetcher fetcher;
-    private final long deadlineNanos;
-    private final List<Part> parts = new ArrayList<>();
+    /** Those that can have records of the search. The newest first, so that a partial count has those. */
+    private final List<SliceSearcher> slices;
+
     private boolean isTimedOut;
     private boolean isDamaged;
     private @Nullable SearchHit reached;
 
-    /** A search's scope in its project: the event range, and the soft-deleted files. */
-    record Scope(LogProjectRooms rooms, LogIndexCheckpoint position, Set<String> hidden, LogIndexLag lag) {}
+    /**
+     * A search's scope in its project.
+     *
+     * @param isIncomplete whether the slices can lack records of the search for another reason than the usual delay
+     */
+    record Scope(LogProjectRooms rooms, ProjectCoverage coverage, LogIndexLag lag, boolean isIncomplete) {}
 
-    LogIndexSearch(
-            LogSearchCriteria criteria,
-            IndexRefreshCoordinator refreshCoordinator,
-            LogIndexView view,
-            Scope scope,
-            long deadlineNanos) {
-        this.criteria = criteria;
+    LogIndexSearch(SliceSearcher.Filter filter, Scope scope, IndexRefreshCoordinator refreshCoordinator) {
+        this.criteria = filter.criteria();
         this.refreshCoordinator = refreshCoordinator;
-        this.view = view;
-        this.position = scope.position();
-        this.hidden = scope.hidden();
         this.lag = scope.lag();
+        this.isIncomplete = scope.isIncomplete();
         this.fetcher = new SearchHitFetcher(scope.rooms());
-        this.deadlineNanos = deadlineNanos;
-        guarded(this::findParts);
+        this.slices = scope.coverage().slices().reversed().stream()
+                .filter(each -> criteria.fromNanos < criteria.toNanos
+                        && each.range().next() > filter.firstOffset()
+                        && each.range().overlapsTimes(criteria.fromNanos, criteria.toNanos))
+                .map(each -> new SliceSearcher(each, filter, refreshCoordinator.readers))
+                .toList();
     }
 
-    private void findParts() throws IOException {
-        DirectoryReader reader = view.reader();
-        if (reader == null || position.next() <= position.first() || criteria.fromNanos >= criteria.toNanos) {
-            return;
-        }
-        Term project = new Term(
-                LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(LuceneDocumentBuilder.PROJECT, criteria.project));
-        // The newest first, so that a partial count has those.
-        for (LeafReaderContext leaf : reader.leaves().reversed()) {
-            DocValuesSkipper times = leaf.reader().getDocValuesSkipper(LuceneDocumentBuilder.TIME);
-            if (times.maxValue() >= criteria.fromNanos
-                    && times.minValue() < criteria.toNanos
-                    && leaf.reader().docFreq(project) > 0) {
-                parts.add(new Part(new LuceneSegmentSearcher(leaf.reader(), deadlineNanos)));
+    private void forEachPart(PartWork work) {
+        guarded(() -> {
+            for (SliceSearcher slice : slices) {
+                for (SliceSearcher.Part part : slice.open()) {
+                    work.run(part);
+                }
+                slice.close();
             }
-        }
-    }
-
-    /** The documents of the project in the range of time. */
-    private FixedBitSet scope(LuceneSegmentSearcher segment) throws IOException {
-        FixedBitSet all = segment.none();
-        all.set(0, all.length());
-        Bits live = segment.reader.getLiveDocs();
-        if (live != null) {
-            live.applyMask(all, 0);
-        }
-        all = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, all);
-        segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
-        segment.keepRange(
-                LuceneDocumentBuilder.PLACE, position.first() * LuceneDocumentBuilder.PLACES, Long.MAX_VALUE, all);
-        all.andNot(segment.withAnyKey("source", hidden, all));
-        return all;
+        });
     }
 
     private void guarded(Work work) {
@@ -154,12 +111,17 @@ public final class LogIndexSearch implements AutoCloseable {
                 throw failed;
             }
             damaged(failed);
+        } finally {
+            close();
         }
     }
 
     private void damaged(Throwable failure) {
         LOG.warn("a search has failed, so the index is checked", failure);
         isDamaged = true;
+        slices.stream()
+                .filter(SliceSearcher::isInUse)
+                .forEach(each -> each.slice.partition().markSuspect());
         refreshCoordinator.requestIntegrityCheck();
     }
 
@@ -179,11 +141,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     /** Whether records can be missing for another reason than the usual delay of the index. */
     public boolean isPartial() {
-        return isTimedOut
-                || isDamaged
-                || (lag.batches() > 0
-                        && (lag.status().state() != LogIndexStatus.State.READY
-                                || position.epoch() == LogIndexCheckpoint.NONE.epoch()));
+        return isTimedOut || isDamaged || isIncomplete;
     }
 
     /** The last record that {@link #read} has examined; null if there is none. */
@@ -194,17 +152,16 @@ public final class LogIndexSearch implements AutoCloseable {
     /** @param after null to start with the first record */
     public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
         guarded(() -> {
-            TimeOrderedHitIterator order = new TimeOrderedHitIterator(parts, newestFirst, after);
+            TimeOrderedHitIterator order = new TimeOrderedHitIterator(slices, newestFirst, after);
             for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.ahead());
                     !all.isEmpty();
                     all = order.next(fetcher.ahead())) {
                 fetcher.expect(all.stream().map(each -> each.hit().place()).toList());
                 for (TimeOrderedHitIterator.Next each : all) {
-                    boolean isUnsure = each.part().match().unsure().get(each.document());
                     Found record = fetcher.get(each.hit().place());
                     reached = each.hit();
                     if (record != null
-                            && (!isUnsure || criteria.condition.test(record))
+                            && (!each.isUnsure() || criteria.condition.test(record))
                             && !reader.read(record, each.hit())) {
                         return;
                     }
@@ -215,11 +172,9 @@ public final class LogIndexSearch implements AutoCloseable {
 
     public long count() {
         long[] count = {0};
-        guarded(() -> {
-            for (Part part : parts) {
-                count[0] += part.match().sure().cardinality();
-                readEach(part, part.match().unsure(), record -> count[0]++);
-            }
+        forEachPart(part -> {
+            count[0] += part.match().sure().cardinality();
+            readEach(part, part.match().unsure(), record -> count[0]++);
         });
         return count[0];
     }
@@ -237,7 +192,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     private long outermost(boolean newest) {
         long[] time = {newest ? Long.MIN_VALUE : Long.MAX_VALUE};
-        guarded(() -> new TimeOrderedHitIterator(parts, newest, null)
+        guarded(() -> new TimeOrderedHitIterator(slices, newest, null)
                 .next(1)
                 .forEach(first -> time[0] = first.hit().timeNanos()));
         return time[0];
@@ -266,28 +221,26 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private void countBy(String key, Function<Found, String> valueOf, Function<String, Counter> counters) {
-        guarded(() -> {
-            for (Part part : parts) {
-                LuceneSegmentSearcher segment = part.segment;
-                FixedBitSet unsure = SearchPredicate.Value.unindexed(
-                        segment, key, part.match().possible());
-                unsure.or(part.match().unsure());
-                FixedBitSet left = part.match().possible().clone();
-                left.andNot(unsure);
-                if (!left.scanIsEmpty()) {
-                    new LuceneFacetCounter(segment).countBy(key, left, counters);
-                }
-                readEach(
-                        part,
-                        unsure,
-                        record -> counters.apply(valueOf.apply(record))
-                                .add(record.timeNanos(), LuceneDocumentBuilder.bytesOf(record)));
+        forEachPart(part -> {
+            LuceneSegmentSearcher segment = part.segment;
+            FixedBitSet unsure =
+                    SearchPredicate.Value.unindexed(segment, key, part.match().possible());
+            unsure.or(part.match().unsure());
+            FixedBitSet left = part.match().possible().clone();
+            left.andNot(unsure);
+            if (!left.scanIsEmpty()) {
+                new LuceneFacetCounter(segment).countBy(key, left, counters);
             }
+            readEach(
+                    part,
+                    unsure,
+                    record -> counters.apply(valueOf.apply(record))
+                            .add(record.timeNanos(), LuceneDocumentBuilder.bytesOf(record)));
         });
     }
 
     /** Reads the records of some documents, and gives those that pass. */
-    private void readEach(Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
+    private void readEach(SliceSearcher.Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
         NumericDocValues places = part.segment.numbers(LuceneDocumentBuilder.PLACE);
         for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
             List<Long> next = new ArrayList<>();
@@ -309,6 +262,6 @@ public final class LogIndexSearch implements AutoCloseable {
 
     @Override
     public void close() {
-        view.close();
+        slices.forEach(SliceSearcher::close);
     }
 }

@@ -20,8 +20,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,7 @@ final class LogIndexer implements AutoCloseable {
     private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
     private final LogProjectStore store;
+    private final LogIndexSettings settings;
     private final IndexRefreshCoordinator refreshCoordinator = new IndexRefreshCoordinator();
     private final Thread thread =
             Thread.ofPlatform().name("synap-logs-index").daemon().unstarted(this::run);
@@ -55,7 +57,10 @@ final class LogIndexer implements AutoCloseable {
     private final Map<String, Long> behindNanos = new HashMap<>();
 
     private @Nullable TemporaryIndexDirectory temporary;
-    private @Nullable LogIndexWriter files;
+    private @Nullable LogIndexCatalog files;
+    /** The catalog of the published view. After a failure it serves searches until the next one is published. */
+    private @Nullable LogIndexCatalog searched;
+
     private boolean rebuilds;
     /** After a failed write it counts as paused until a commit succeeds, because the buffer hides a full disk. */
     private boolean recovers;
@@ -65,9 +70,13 @@ final class LogIndexer implements AutoCloseable {
     private long sweepNanos = System.nanoTime();
     private long publishedNanos;
     private long committedNanos;
+    /** When a project last had work left after its turn. */
+    private long unfinishedNanos = System.nanoTime();
+
     private Duration retryPause = Duration.ZERO;
 
-    LogIndexer(LogProjectStore store) {
+    LogIndexer(LogProjectStore store, LogIndexSettings settings) {
+        this.settings = settings;
         this.store = store;
         this.started = Instant.ofEpochMilli(store.nowMillis());
     }
@@ -102,18 +111,14 @@ final class LogIndexer implements AutoCloseable {
         if (files == null && behind.isEmpty() && !hasStoredIndex()) {
             return;
         }
-        LogIndexWriter open = files == null ? open() : files;
-        open.ensureOpen();
-        if (refreshCoordinator.takeIntegrityCheckRequest()) {
-            open.check();
-        }
-        boolean adds =
-                Files.getFileStore(folder()).getUsableSpace() >= settings().freeBytesMin();
+        LogIndexCatalog open = files == null ? open() : files;
+        open.check(refreshCoordinator.takeIntegrityCheckRequest());
+        boolean adds = Files.getFileStore(folder()).getUsableSpace() >= settings.freeBytesMin();
         // One other project a round, so that searches do not wait for many, and cannot hold them up.
         Set<String> turns = new LinkedHashSet<>(wanted);
-        behind.keySet().stream().findFirst().ifPresent(turns::add);
+        mostUrgent().ifPresent(turns::add);
         for (String project : turns) {
-            step(open, project, adds);
+            step(open, project, adds, wanted.contains(project));
         }
         rebuilds &= !adds || !behind.isEmpty();
         boolean endsRebuild = !rebuilds && refreshCoordinator.status().state() == State.REBUILDING;
@@ -134,6 +139,23 @@ final class LogIndexer implements AutoCloseable {
         if (!recovers) {
             report(adds);
         }
+    }
+
+    private Optional<String> mostUrgent() {
+        String found = null;
+        long highest = Long.MIN_VALUE;
+        for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
+            ProjectLogIndexer feed = feeds.get(each.getKey());
+            long priority = feed == null ? ProjectLogIndexer.URGENT : feed.priority(each.getValue());
+            if (priority == ProjectLogIndexer.URGENT) {
+                return Optional.of(each.getKey());
+            }
+            if (found == null || priority > highest) {
+                found = each.getKey();
+                highest = priority;
+            }
+        }
+        return Optional.ofNullable(found);
     }
 
     private static boolean isOver(long sinceNanos, Duration time) {
@@ -161,19 +183,22 @@ final class LogIndexer implements AutoCloseable {
         store.counters().indexBehindSeconds.set(Duration.ofNanos(end - since).toSeconds());
         long batches = 0;
         if (files != null) {
-            for (String project : List.copyOf(files.positions.keySet())) {
+            for (String project : files.projects().keySet()) {
                 if (!projects.contains(project)) {
-                    files.delete(project);
+                    files.remove(project);
                     changed();
                 }
             }
             for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
-                batches += files.positions
-                        .getOrDefault(each.getKey(), LogIndexCheckpoint.NONE)
-                        .behind(each.getValue());
+                batches += files.of(each.getKey()).behind(each.getValue());
             }
+            if (!recovers && isOver(unfinishedNanos, SWEEP_PAUSE)) {
+                files.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
+            }
+            store.counters().indexBytes.set(files.bytes());
         }
         store.counters().indexBehindBatches.set(batches);
+        refreshCoordinator.readers.evict();
     }
 
     private void pollProject(String project) {
@@ -188,18 +213,20 @@ final class LogIndexer implements AutoCloseable {
         }
     }
 
-    private void step(LogIndexWriter open, String project, boolean adds) throws IOException {
-        if (behind.remove(project) == null) {
+    private void step(LogIndexCatalog open, String project, boolean adds, boolean isWanted) throws IOException {
+        RoomInfo noted = behind.remove(project);
+        if (noted == null) {
             return;
         }
         ProjectLogIndexer feed =
-                feeds.containsKey(project) ? feeds.get(project) : new ProjectLogIndexer(store, project);
+                feeds.containsKey(project) ? feeds.get(project) : new ProjectLogIndexer(store, project, open);
         changed();
         try {
-            RoomInfo room = feed.step(open, adds);
+            RoomInfo room = feed.step(adds, isWanted || feed.priority(noted) != ProjectLogIndexer.URGENT);
             feeds.put(project, feed);
             if (adds && feed.hasWork(room)) {
                 behind.put(project, room);
+                unfinishedNanos = System.nanoTime();
             } else if (!recovers && !feed.hasWork(room)) {
                 behindNanos.remove(project);
             }
@@ -215,12 +242,16 @@ final class LogIndexer implements AutoCloseable {
         isCommitted = false;
     }
 
-    private void publish(LogIndexWriter open) throws IOException {
-        DirectoryReader reader = open.refresh();
-        Map<String, LogIndexCheckpoint> compared = new HashMap<>(open.positions);
+    private void publish(LogIndexCatalog open) throws IOException {
+        open.refresh();
+        Map<String, ProjectCoverage> compared = open.projects();
         compared.keySet().retainAll(feeds.keySet());
-        store.counters().indexBytes.set(LogIndexWriter.bytesOf(reader));
-        refreshCoordinator.publish(new LogIndexView(reader, compared).retain());
+        store.counters().indexBytes.set(open.bytes());
+        refreshCoordinator.publish(new LogIndexView(compared));
+        if (searched != null && !searched.equals(open)) {
+            searched.closeReaders();
+        }
+        searched = open;
         isPublished = true;
         publishedNanos = System.nanoTime();
     }
@@ -244,18 +275,14 @@ final class LogIndexer implements AutoCloseable {
         refreshCoordinator.report(next);
     }
 
-    private LogIndexSettings settings() {
-        return store.settings().index();
-    }
-
     /** The last project can be removed just before the server stops. */
     private boolean hasStoredIndex() {
-        return settings().folder().filter(Files::isDirectory).isPresent();
+        return settings.folder().filter(Files::isDirectory).isPresent();
     }
 
     private Path folder() throws IOException {
-        if (settings().folder().isPresent()) {
-            return settings().folder().get();
+        if (settings.folder().isPresent()) {
+            return settings.folder().get();
         }
         if (temporary == null) {
             temporary = TemporaryIndexDirectory.in(Path.of(System.getProperty("java.io.tmpdir")));
@@ -263,13 +290,17 @@ final class LogIndexer implements AutoCloseable {
         return temporary.index();
     }
 
-    private LogIndexWriter open() throws IOException {
-        LogIndexWriter open = new LogIndexWriter(folder(), store.settings().heapBytesMax());
+    private LogIndexCatalog open() throws IOException {
+        LogIndexCatalog open =
+                new LogIndexCatalog(folder(), store.settings().heapBytesMax(), settings.partitionRecordsMax());
         files = open;
         boolean hadRecords = committedNanos != 0
                 || behind.values().stream()
                         .anyMatch(room -> room.oldest().filter(started::isAfter).isPresent());
-        if (open.isNew() && hadRecords && !rebuilds) {
+        if (!open.loss().isEmpty()) {
+            LOG.warn("the search index is rebuilt from the records, because {}", open.loss());
+            rebuild(open.loss());
+        } else if (open.isNew() && hadRecords && !rebuilds) {
             LOG.warn("the search index is missing, and is built from the records");
             rebuild("the index was missing");
         }
@@ -289,10 +320,10 @@ final class LogIndexer implements AutoCloseable {
     private void failed(Throwable failure) {
         try {
             closeFiles();
-            if (failure instanceof LogIndexWriter.DamagedIndexException) {
+            if (failure instanceof LogIndexPartition.DamagedIndexException damaged) {
                 refreshCoordinator.publish(LogIndexView.NONE);
                 LOG.warn("the search index is damaged, and is rebuilt from the records: {}", failure.getMessage());
-                LogIndexWriter.delete(folder());
+                IOUtils.rm(damaged.folder);
                 rebuild("the index was damaged");
             } else {
                 pause(failure);
@@ -316,12 +347,15 @@ final class LogIndexer implements AutoCloseable {
     }
 
     private void closeFiles() throws IOException {
-        LogIndexWriter open = files;
+        LogIndexCatalog open = files;
         files = null;
         feeds.clear();
         behind.clear();
         sweepNanos = System.nanoTime();
         if (open != null) {
+            if (!open.equals(searched)) {
+                open.closeReaders();
+            }
             open.close();
         }
     }
@@ -329,6 +363,9 @@ final class LogIndexer implements AutoCloseable {
     private void finish() {
         refreshCoordinator.publish(LogIndexView.NONE);
         try {
+            if (searched != null) {
+                searched.closeReaders();
+            }
             try {
                 if (files != null && temporary == null && !isCommitted) {
                     files.commit();

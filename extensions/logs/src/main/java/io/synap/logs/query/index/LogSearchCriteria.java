@@ -141,7 +141,7 @@ public final class LogSearchCriteria {
         return arguments.path("q").asText("");
     }
 
-    private static long nanos(long millis, int later) {
+    static long nanos(long millis, int later) {
         return (Math.clamp(millis, Long.MIN_VALUE / NANOS, Long.MAX_VALUE / NANOS - 1) + later) * NANOS;
     }
 }

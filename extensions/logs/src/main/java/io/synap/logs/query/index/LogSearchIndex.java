@@ -5,6 +5,7 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomInfo;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
+import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
@@ -33,8 +34,13 @@ public final class LogSearchIndex implements AutoCloseable {
 
     /** Starts nothing. */
     public LogSearchIndex(LogProjectStore store) {
+        this(store, store.settings().index());
+    }
+
+    /** An index with other settings than those of the store. */
+    public LogSearchIndex(LogProjectStore store, LogIndexSettings settings) {
         this.store = store;
-        this.indexer = new LogIndexer(store);
+        this.indexer = new LogIndexer(store, settings);
     }
 
     /** Follows the rooms from here on. Further calls do nothing. */
@@ -67,32 +73,38 @@ public final class LogSearchIndex implements AutoCloseable {
         IndexRefreshCoordinator running = demand();
         LogIndexView view = running.view(
                 project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
-        try {
-            LogIndexCheckpoint position = view.of(project, room);
-            LogIndexLag lag =
-                    new LogIndexLag(running.status(), position.behind(room), millisBehind(rooms, position, room));
-            LogIndexCheckpoint retained = position.withRange(LogIndexCheckpoint.firstOf(room), position.next());
-            LogIndexSearch.Scope scope = new LogIndexSearch.Scope(rooms, retained, hidden, lag);
-            return new LogIndexSearch(criteria, running, view, scope, System.nanoTime() + time.toNanos());
-        } catch (RuntimeException failed) {
-            view.close();
-            throw failed;
+        ProjectCoverage coverage = view.of(project, room);
+        LogIndexStatus status = running.status();
+        boolean isReady = status.state() == LogIndexStatus.State.READY;
+        boolean isIncomplete = (coverage.tail(room) > 0 && (!isReady || coverage.equals(ProjectCoverage.NONE)))
+                || coverage.hasGapAt(room, criteria.fromNanos, criteria.toNanos)
+                || (coverage.hasRemoved(room) && !waitMax.isZero());
+        if (isReady && coverage.behind(room) > coverage.tail(room)) {
+            status = status.with(LogIndexStatus.State.REBUILDING, "earlier days are being indexed");
         }
+        LogIndexLag lag = new LogIndexLag(status, coverage.behind(room), millisBehind(rooms, coverage, room));
+        long first = ProjectCoverage.RoomState.of(room).first();
+        return new LogIndexSearch(
+                new SliceSearcher.Filter(criteria, first, hidden, System.nanoTime() + time.toNanos()),
+                new LogIndexSearch.Scope(rooms, coverage, lag, isIncomplete),
+                running);
     }
 
-    /** An index that has not looked at the project yet can have all of it. */
+    /** An index that has not looked at the project yet can have all of it. The tail is indexed before the gaps. */
     private static boolean isFar(LogIndexView view, String project, RoomInfo room) {
-        long bytes = view.of(project, room).behind(room) * (room.bytes() / Math.max(1, room.length()));
-        return view.positions().containsKey(project) && bytes > AWAITED_BYTES_MAX;
+        ProjectCoverage coverage = view.of(project, room);
+        long events = coverage.tail(room) > 0 ? coverage.tail(room) : coverage.behind(room);
+        return view.projects().containsKey(project)
+                && events * (room.bytes() / Math.max(1, room.length())) > AWAITED_BYTES_MAX;
     }
 
-    private long millisBehind(LogProjectRooms rooms, LogIndexCheckpoint position, RoomInfo room) {
-        if (position.behind(room) == 0) {
+    private long millisBehind(LogProjectRooms rooms, ProjectCoverage coverage, RoomInfo room) {
+        if (coverage.tail(room) == 0) {
             return 0;
         }
         return rooms
                 .records()
-                .read(ReadOptions.from(From.offset(position.next())).limit(1))
+                .read(ReadOptions.from(From.offset(coverage.next())).limit(1))
                 .events()
                 .stream()
                 .mapToLong(event ->

@@ -34,7 +34,7 @@ import org.apache.lucene.util.BytesRefBuilder;
  */
 final class LuceneDocumentBuilder {
     /** Another number makes the server rebuild its index. */
-    static final String FORMAT = "3";
+    static final String FORMAT = "4";
 
     static final String WORDS = "words";
     static final String KEYS = "keys";

@@ -55,6 +55,10 @@ final class LuceneSegmentSearcher {
     }
 
     void checkTime() {
+        checkTime(deadlineNanos);
+    }
+
+    static void checkTime(long deadlineNanos) {
         if (System.nanoTime() - deadlineNanos > 0) {
             throw new SearchTimeout();
         }

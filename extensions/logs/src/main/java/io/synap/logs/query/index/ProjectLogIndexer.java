@@ -1,150 +1,307 @@
 package io.synap.logs.query.index;
 
-import io.synap.client.room.EventPage;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.StreamIds;
+import io.synap.logs.query.index.ProjectCoverage.RoomState;
+import io.synap.logs.query.index.ProjectCoverage.Slice;
+import io.synap.logs.query.index.ProjectCoverage.SurveyedDay;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.store.LogAnalysisCounters;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.LogRecord;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Indexes one project's room incrementally. Confined to the thread of {@link LogIndexer}. */
+/**
+ * Indexes one project's room incrementally. Confined to the thread of {@link LogIndexer}.
+ *
+ * <p>The newest day comes first, which leaves a gap if earlier days are missing. A survey then reads the record times of the gap's
+ * batches, which is much faster than indexing them; from then on only searches for those times are partial. At last the gap is
+ * backfilled, the newest day first.
+ */
 final class ProjectLogIndexer {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectLogIndexer.class);
 
-    private static final int READ_EVENTS = 16;
+    static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+    /** The priority of all work but backfills. */
+    static final long URGENT = Long.MAX_VALUE;
+
+    static final int READ_EVENTS = 16;
     /** Then other projects have their turn. */
-    private static final Duration TURN = Duration.ofMillis(100);
+    static final Duration TURN = Duration.ofMillis(100);
 
-    private static final Duration COMPARE_PAUSE = Duration.ofMinutes(5);
+    /** So many events of the day before are indexed in their order, so that midnight leaves no gap. */
+    private static final int LATE_EVENTS_MAX = 64;
 
+    private final LogProjectStore store;
     private final LogProjectRooms rooms;
     private final String project;
-    private final LogAnalysisCounters counters;
+    private final LogIndexCatalog catalog;
+    private final PurgedEventScan purges;
 
-    /** The room as it was when the index last had all of it. */
+    /** The room as it was when the index last had its tail. */
     private @Nullable RoomInfo done;
+    /** The day that is backfilled next; {@link #URGENT} if the gaps are not surveyed; empty without gaps. */
+    private Optional<Long> backfillDay = Optional.empty();
 
-    private long comparedNanos = System.nanoTime();
-    private boolean mayHaveHoles;
+    private long turnNanos;
 
-    ProjectLogIndexer(LogProjectStore store, String project) {
+    ProjectLogIndexer(LogProjectStore store, String project, LogIndexCatalog catalog) {
+        this.store = store;
         this.rooms = new LogProjectRooms(store.client(), project);
         this.project = project;
-        this.counters = store.counters();
+        this.catalog = catalog;
+        this.purges = new PurgedEventScan(rooms, catalog);
     }
 
     boolean hasWork(RoomInfo room) {
-        return !room.equals(done) || isComparisonDue();
+        return priority(room) == URGENT || backfillDay.isPresent();
     }
 
-    private boolean isComparisonDue() {
-        return mayHaveHoles && System.nanoTime() - comparedNanos > COMPARE_PAUSE.toNanos();
+    /** Backfills go by their day, so that all projects share one writer. */
+    long priority(RoomInfo room) {
+        return !room.equals(done) || purges.hasWork() ? URGENT : backfillDay.orElse(Long.MIN_VALUE);
     }
 
     /**
      * Deletes what the room has lost, and adds some events.
      *
      * @param adds false while the disk is nearly full
+     * @param backfills false while a later day of another project can be waiting
      * @return the room as it was before
      */
-    RoomInfo step(LogIndexWriter files, boolean adds) throws IOException {
+    RoomInfo step(boolean adds, boolean backfills) throws IOException {
         RoomInfo room = rooms.records().info();
-        LogIndexCheckpoint position = truncateToCommonPrefix(files, room);
-        long first = LogIndexCheckpoint.firstOf(room);
-        long holes = LogIndexCheckpoint.holesOf(room);
-        if (first > position.first()) {
-            files.delete(project, 0, first);
-            position = position.withRange(first, Math.max(first, position.next()));
-            // The retention can pass as many holes as a purge makes at the same time.
-            mayHaveHoles = holes > 0;
+        RoomState state = RoomState.of(room);
+        dropExpired(state, adds);
+        truncateToCommonPrefix(state);
+        purges.step(state);
+        turnNanos = System.nanoTime();
+        if (adds && coverage().tail(room) > 0) {
+            add(startOfTail(room, state.first()), room.nextOffset());
         }
-        if (holes > position.holes() || isComparisonDue()) {
-            deleteHoles(files, position);
+        done = coverage().tail(room) == 0 ? room : null;
+        survey(state.first());
+        Optional<SurveyedDay> day = nextBackfill(state.first());
+        if (adds && backfills && day.isPresent() && hasTime()) {
+            add(day.get().range().first(), day.get().range().next());
         }
-        files.positions.put(project, position.withHoles(holes));
-        done = position.next() >= room.nextOffset() || (adds && add(files, room)) ? room : null;
+        if (coverage().gaps(state.first()).isEmpty()) {
+            catalog.put(project, coverage().withSurveyed(List.of()));
+            backfillDay = Optional.empty();
+        } else {
+            backfillDay = nextBackfill(state.first()).map(SurveyedDay::day).or(() -> Optional.of(URGENT));
+        }
         return room;
     }
 
-    /** The position up to which the index and the room have the same events. Later documents are deleted. */
-    private LogIndexCheckpoint truncateToCommonPrefix(LogIndexWriter files, RoomInfo room) throws IOException {
-        LogIndexCheckpoint stored = files.positions.getOrDefault(project, LogIndexCheckpoint.NONE);
-        LogIndexCheckpoint position = stored;
-        // A restore can also bring back events that the retention or a purge has removed.
-        long first = LogIndexCheckpoint.firstOf(room);
-        boolean isSameRoom = stored.epoch() == room.epoch()
-                && (first > stored.first()
-                        || (first == stored.first() && LogIndexCheckpoint.holesOf(room) >= stored.holes()));
-        while (isSameRoom
-                && !position.marks().isEmpty()
-                && !has(position.marks().getLast())) {
-            position = position.back();
+    private ProjectCoverage coverage() {
+        return catalog.of(project);
+    }
+
+    private boolean hasTime() {
+        return System.nanoTime() - turnNanos < TURN.toNanos();
+    }
+
+    /** A partition without a writer keeps the documents of expired events until its whole slice has expired. */
+    private void dropExpired(RoomState room, boolean erases) throws IOException {
+        if (!coverage().room().canBecome(room)) {
+            boolean hadSlices = !coverage().slices().isEmpty();
+            catalog.remove(project);
+            catalog.put(project, ProjectCoverage.NONE.with(room));
+            if (hadSlices) {
+                catalog.commit();
+            }
         }
-        if (!isSameRoom || position.marks().isEmpty()) {
-            files.delete(project);
-            position = new LogIndexCheckpoint(room.epoch(), 0, 0, 0, List.of());
-        } else if (position.next() < stored.next()) {
-            files.delete(project, position.next(), stored.next());
+        for (Slice each : coverage().slices()) {
+            BatchRange range = each.range();
+            if (range.next() <= room.first()) {
+                catalog.remove(project, each.partition(), erases);
+            } else if (range.first() < room.first() && catalog.hasWriter(each.partition())) {
+                catalog.writer(each.partition()).delete(project, 0, room.first());
+                catalog.put(project, each.with(each.checkpoint().withOffsets(room.first(), range.next())));
+            }
         }
-        files.positions.put(project, position);
-        return position;
+    }
+
+    /** Deletes the documents after the last event that the index and the room have in common. */
+    private void truncateToCommonPrefix(RoomState room) throws IOException {
+        long before = coverage().next();
+        while (!coverage().slices().isEmpty()) {
+            Slice last = coverage().slices().getLast();
+            LogIndexCheckpoint common = last.checkpoint();
+            while (!common.marks().isEmpty() && !has(common.marks().getLast())) {
+                common = common.back();
+            }
+            if (!common.marks().isEmpty()) {
+                if (common.next() < last.range().next()) {
+                    catalog.writer(last.partition())
+                            .delete(project, common.next(), last.range().next());
+                    catalog.put(project, last.with(common));
+                }
+                break;
+            }
+            catalog.remove(project, last.partition(), true);
+        }
+        if (coverage().next() < before) {
+            catalog.put(project, coverage().withSurveyed(List.of()));
+            purges.cancel();
+            // Before another partition can commit other events with these offsets.
+            catalog.commit();
+        }
+        if (coverage().slices().isEmpty()) {
+            catalog.put(project, coverage().with(room));
+        }
     }
 
     private boolean has(LogIndexCheckpoint.Mark mark) {
-        List<RoomEvent<byte[]>> events = read(mark.offset(), 1).events();
+        List<RoomEvent<byte[]>> events = read(From.offset(mark.offset()), 1);
         return !events.isEmpty()
                 && LogIndexCheckpoint.Mark.of(events.getFirst()).equals(mark);
     }
 
-    /** A purge removes events from the middle of a room. */
-    private void deleteHoles(LogIndexWriter files, LogIndexCheckpoint position) throws IOException {
-        for (long next = position.first(); next < position.next(); ) {
-            List<RoomEvent<byte[]>> events = read(next, READ_EVENTS).events();
+    /** Skips to the newest day of the room. */
+    private long startOfTail(RoomInfo room, long first) {
+        long next = Math.max(coverage().next(), first);
+        long newest = dayOf(room.lastStreamId());
+        boolean isNear = coverage().slices().stream()
+                .skip(Math.max(0, coverage().slices().size() - 1))
+                .map(last -> newest - last.partition().day)
+                .anyMatch(days -> days <= 0
+                        || (days == 1 && EpochSequenceNumbers.count(next, room.nextOffset()) <= LATE_EVENTS_MAX));
+        if (isNear) {
+            return next;
+        }
+        List<RoomEvent<byte[]>> oldest = read(From.offset(next), 1);
+        if (oldest.isEmpty() || dayOf(oldest.getFirst().streamId()) == newest) {
+            return next;
+        }
+        return read(From.streamId(newest * DAY_MILLIS + "-0"), 1).stream()
+                .mapToLong(RoomEvent::offset)
+                .filter(offset -> offset > next && offset < room.nextOffset())
+                .findFirst()
+                .orElse(next);
+    }
+
+    /** Stream ids never decrease, so they stay in the future after the clock was set back. */
+    private long dayOf(String streamId) {
+        return Math.max(0, Math.min(StreamIds.millis(streamId), store.nowMillis())) / DAY_MILLIS;
+    }
+
+    /** Indexes events from one offset to before another, until the turn is over. */
+    private void add(long from, long to) throws IOException {
+        long next = from;
+        do {
+            List<RoomEvent<byte[]>> events = read(next, to);
             if (events.isEmpty()) {
-                files.delete(project, next, position.next());
-                break;
+                cover(next, to);
+                return;
             }
             for (RoomEvent<byte[]> event : events) {
-                if (event.offset() > next) {
-                    files.delete(project, next, event.offset());
-                }
+                add(event, catalog.sliceFor(project, dayOf(event.streamId()), next));
+                next = event.offset() + 1;
+            }
+        } while (next < to && hasTime());
+    }
+
+    private void add(RoomEvent<byte[]> event, Slice slice) throws IOException {
+        LogIndexWriter writer = catalog.writer(slice.partition());
+        List<Found> records = recordsOf(event);
+        BatchRange times = slice.range();
+        for (Found each : records) {
+            writer.add(each, event.offset());
+            times = times.withTime(each.timeNanos());
+        }
+        catalog.put(project, slice.with(slice.checkpoint().after(event, times)));
+        store.counters().indexed.add(records.size());
+    }
+
+    /** Adds offsets without events to a slice beside them. */
+    private void cover(long from, long to) {
+        for (Slice each : coverage().slices()) {
+            BatchRange range = each.range();
+            if (range.next() == from || range.first() == to) {
+                LogIndexCheckpoint wider =
+                        each.checkpoint().withOffsets(Math.min(range.first(), from), Math.max(range.next(), to));
+                catalog.put(project, each.with(wider));
+                return;
+            }
+        }
+    }
+
+    private Optional<BatchRange> firstUnsurveyed(long first) {
+        return coverage().gaps(first).stream()
+                .flatMap(gap -> coverage().unsurveyed(gap).stream())
+                .findFirst();
+    }
+
+    private void survey(long first) {
+        for (Optional<BatchRange> part = firstUnsurveyed(first);
+                part.isPresent() && hasTime();
+                part = firstUnsurveyed(first)) {
+            long next = part.get().first();
+            List<RoomEvent<byte[]>> events = read(next, part.get().next());
+            if (events.isEmpty()) {
+                addSurveyed(
+                        0, BatchRange.emptyAt(next).withOffsets(next, part.get().next()));
+            }
+            for (RoomEvent<byte[]> event : events) {
+                long[] millis = LogRecord.timesOf(event);
+                addSurveyed(
+                        dayOf(event.streamId()),
+                        new BatchRange(
+                                next,
+                                event.offset() + 1,
+                                LogSearchCriteria.nanos(millis[0], 0),
+                                LogSearchCriteria.nanos(millis[1], 1)));
                 next = event.offset() + 1;
             }
         }
-        comparedNanos = System.nanoTime();
-        mayHaveHoles = false;
     }
 
-    /** Returns whether it has reached the end of the room. */
-    private boolean add(LogIndexWriter files, RoomInfo room) throws IOException {
-        long start = System.nanoTime();
-        LogIndexCheckpoint position = Objects.requireNonNull(files.positions.get(project));
-        while (position.next() < room.nextOffset() && System.nanoTime() - start < TURN.toNanos()) {
-            List<RoomEvent<byte[]>> events = read(position.next(), READ_EVENTS).events();
-            for (RoomEvent<byte[]> event : events) {
-                List<Found> records = recordsOf(event);
-                for (Found each : records) {
-                    files.add(each, event.offset());
-                }
-                counters.indexed.add(records.size());
+    private void addSurveyed(long day, BatchRange range) {
+        List<SurveyedDay> all = new ArrayList<>(coverage().surveyed());
+        BatchRange joined = range;
+        for (SurveyedDay each : coverage().surveyed()) {
+            if (each.day() == day && each.range().next() == range.first()) {
+                all.remove(each);
+                joined = new BatchRange(
+                        each.range().first(),
+                        range.next(),
+                        Math.min(each.range().earliestNanos(), range.earliestNanos()),
+                        Math.max(each.range().latestNanos(), range.latestNanos()));
             }
-            position = events.isEmpty()
-                    ? position.withRange(position.first(), room.nextOffset())
-                    : position.after(events.getLast());
-            files.positions.put(project, position);
         }
-        return position.next() >= room.nextOffset();
+        all.add(new SurveyedDay(day, joined));
+        all.sort(Comparator.comparingLong(each -> each.range().first()));
+        catalog.put(project, coverage().withSurveyed(all));
+    }
+
+    /** The newest day of the newest gap; empty until all gaps are surveyed. */
+    private Optional<SurveyedDay> nextBackfill(long first) {
+        List<BatchRange> gaps = coverage().gaps(first);
+        if (gaps.isEmpty() || firstUnsurveyed(first).isPresent()) {
+            return Optional.empty();
+        }
+        BatchRange gap = gaps.getLast();
+        return coverage().surveyed().reversed().stream()
+                .filter(each -> each.range().overlapsOffsets(gap))
+                .findFirst()
+                .map(each -> new SurveyedDay(
+                        each.day(),
+                        gap.withOffsets(Math.max(gap.first(), each.range().first()), gap.next())));
     }
 
     private List<Found> recordsOf(RoomEvent<byte[]> event) {
@@ -160,7 +317,18 @@ final class ProjectLogIndexer {
         }
     }
 
-    private EventPage<byte[]> read(long offset, int events) {
-        return rooms.records().read(ReadOptions.from(From.offset(offset)).limit(events));
+    private List<RoomEvent<byte[]>> read(From from, int events) {
+        return rooms.records().read(ReadOptions.from(from).limit(events)).events();
+    }
+
+    private List<RoomEvent<byte[]>> read(long from, long to) {
+        return readPage(rooms, from, to);
+    }
+
+    /** The first events from one offset to before another; none if there are none. */
+    static List<RoomEvent<byte[]>> readPage(LogProjectRooms rooms, long from, long to) {
+        return rooms.records().read(ReadOptions.from(From.offset(from)).limit(READ_EVENTS)).events().stream()
+                .filter(event -> event.offset() < to)
+                .toList();
     }
 }

@@ -14,16 +14,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over a search's candidate documents in time order. The index knows the earliest and the latest time of each
- * block of documents, so a block is examined only when the order reaches it. Confined to one thread.
+ * block of documents, so a block is examined only when the order reaches it. Likewise a slice is
+ * open only from its first time to its last one. Confined to one thread.
  */
 final class TimeOrderedHitIterator {
     private static final int BLOCK_DOCUMENTS = 4096;
 
-    record Next(LogIndexSearch.Part part, int document, SearchHit hit) {}
+    /** @param isUnsure whether the record must be tested */
+    record Next(SearchHit hit, boolean isUnsure) {}
+
+    /** A slice that the order has reached. */
+    private static final class OpenSlice {
+        final SliceSearcher searcher;
+        int blocksLeft;
+
+        OpenSlice(SliceSearcher searcher) {
+            this.searcher = searcher;
+        }
+    }
 
     /** A part of a segment, with its next document. */
     private static final class Block {
-        final LogIndexSearch.Part part;
+        final OpenSlice slice;
+        final SliceSearcher.Part part;
         private final int start;
         private final int end;
         /** Until the block is examined, a hit that is before all its documents. */
@@ -34,7 +47,8 @@ final class TimeOrderedHitIterator {
 
         private int next;
 
-        private Block(LogIndexSearch.Part part, int start, int end, SearchHit hit) {
+        private Block(OpenSlice slice, SliceSearcher.Part part, int start, int end, SearchHit hit) {
+            this.slice = slice;
             this.part = part;
             this.start = start;
             this.end = end;
@@ -48,28 +62,56 @@ final class TimeOrderedHitIterator {
 
     private record Candidate(SearchHit hit, int document) {}
 
+    private final boolean newestFirst;
     private final Comparator<SearchHit> order;
     private final @Nullable SearchHit after;
+    /** Those that are not open yet. */
+    private final Queue<SliceSearcher> slices;
+
     private final Queue<Block> blocks;
 
-    TimeOrderedHitIterator(List<LogIndexSearch.Part> parts, boolean newestFirst, @Nullable SearchHit after)
-            throws IOException {
+    TimeOrderedHitIterator(List<SliceSearcher> all, boolean newestFirst, @Nullable SearchHit after) {
+        this.newestFirst = newestFirst;
         this.order = newestFirst ? SearchHit.ASCENDING.reversed() : SearchHit.ASCENDING;
         this.after = after;
         blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
-        for (LogIndexSearch.Part part : parts) {
+        slices = new PriorityQueue<>(Comparator.comparing(this::start, order));
+        all.stream()
+                .filter(each -> isAhead(bound(each.slice.range(), !newestFirst)))
+                .forEach(slices::add);
+    }
+
+    /** A hit that is before all records of a slice. */
+    private SearchHit start(SliceSearcher searcher) {
+        return bound(searcher.slice.range(), newestFirst);
+    }
+
+    private static SearchHit bound(BatchRange range, boolean isLatest) {
+        return bound(range.earliestNanos(), range.latestNanos(), isLatest);
+    }
+
+    private static SearchHit bound(long earliestNanos, long latestNanos, boolean isLatest) {
+        return isLatest ? new SearchHit(latestNanos, Long.MAX_VALUE) : new SearchHit(earliestNanos, Long.MIN_VALUE);
+    }
+
+    private void open(SliceSearcher searcher) throws IOException {
+        OpenSlice slice = new OpenSlice(searcher);
+        for (SliceSearcher.Part part : searcher.open()) {
             DocValuesSkipper times = part.segment.reader.getDocValuesSkipper(LuceneDocumentBuilder.TIME);
             for (int start = 0, end; start < part.segment.reader.maxDoc(); start = end) {
                 if (start > times.maxDocID(0)) {
                     times.advance(start);
                 }
                 end = Math.min(times.maxDocID(0) + 1, start + BLOCK_DOCUMENTS);
-                SearchHit earliest = new SearchHit(times.minValue(0), Long.MIN_VALUE);
-                SearchHit latest = new SearchHit(times.maxValue(0), Long.MAX_VALUE);
-                if (isAhead(newestFirst ? earliest : latest)) {
-                    blocks.add(new Block(part, start, end, newestFirst ? latest : earliest));
+                if (isAhead(bound(times.minValue(0), times.maxValue(0), !newestFirst))) {
+                    SearchHit first = bound(times.minValue(0), times.maxValue(0), newestFirst);
+                    blocks.add(new Block(slice, part, start, end, first));
+                    slice.blocksLeft++;
                 }
             }
+        }
+        if (slice.blocksLeft == 0) {
+            searcher.close();
         }
     }
 
@@ -83,12 +125,21 @@ final class TimeOrderedHitIterator {
      */
     List<Next> next(int countMax) throws IOException {
         List<Next> all = new ArrayList<>();
-        while (all.size() < countMax && !blocks.isEmpty() && (all.isEmpty() || blocks.element().sorted != null)) {
+        while (all.size() < countMax && !(blocks.isEmpty() && slices.isEmpty())) {
+            boolean opens = blocks.isEmpty()
+                    || (!slices.isEmpty() && order.compare(start(slices.element()), blocks.element().hit) <= 0);
+            if (!all.isEmpty() && (opens || blocks.element().sorted == null)) {
+                break;
+            }
+            if (opens) {
+                open(slices.remove());
+                continue;
+            }
             Block block = blocks.remove();
             if (block.sorted == null) {
                 sort(block);
             } else {
-                all.add(new Next(block.part, block.document(), block.hit));
+                all.add(new Next(block.hit, block.part.match().unsure().get(block.document())));
                 block.next++;
             }
             enqueue(block);
@@ -126,6 +177,8 @@ final class TimeOrderedHitIterator {
                     LuceneSegmentSearcher.number(
                             block.part.segment.numbers(LuceneDocumentBuilder.PLACE), block.document()));
             blocks.add(block);
+        } else if (--block.slice.blocksLeft == 0) {
+            block.slice.searcher.close();
         }
     }
 }

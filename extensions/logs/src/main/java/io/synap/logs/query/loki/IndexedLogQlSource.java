@@ -277,7 +277,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
                                     + " fewer streams."
                             : "The result is partial: it has reached a limit of size, or the index is not complete.");
         }
-        if (lag != null && lag.batches() > 0) {
+        if (lag != null && lag.millis() > 0) {
             String reason = lag.status().reason();
             warnings.add("The index lacks the lines that were stored in the last " + Math.ceilDiv(lag.millis(), 1000)
                     + " s" + (reason.isEmpty() ? "." : ": " + reason + "."));

@@ -5,14 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
+import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class LogIndexCheckpointTest {
-    private static LogIndexCheckpoint indexedUpTo(long next) {
-        return new LogIndexCheckpoint(1, 0, next, SKIPPED, List.of());
+class ProjectCoverageTest {
+    private static ProjectCoverage indexedUpTo(long next) {
+        LogIndexCheckpoint indexed = LogIndexCheckpoint.emptyAt(0).withOffsets(0, next);
+        return ProjectCoverage.NONE.with(
+                new ProjectCoverage.Slice(new LogIndexPartition(Path.of("index"), 0, 0), indexed));
     }
 
     @Test
@@ -32,7 +34,8 @@ class LogIndexCheckpointTest {
 
         assertThat(indexedUpTo(590).behind(room)).isEqualTo(15);
         assertThat(indexedUpTo(SKIPPED + 605).behind(room)).isZero();
-        assertThat(LogIndexCheckpoint.NONE.behind(room)).isEqualTo(605);
+        assertThat(ProjectCoverage.NONE.behind(room)).isEqualTo(605);
+        assertThat(indexedUpTo(SKIPPED + 605).has(room)).isTrue();
         // The crash has removed events that are indexed.
         assertThat(indexedUpTo(610).has(room)).isFalse();
     }

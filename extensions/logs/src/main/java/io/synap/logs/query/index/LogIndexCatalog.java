@@ -1,0 +1,318 @@
+package io.synap.logs.query.index;
+
+import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.index.ProjectCoverage.RoomState;
+import io.synap.logs.query.index.ProjectCoverage.Slice;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.SegmentCommitInfo;
+import org.apache.lucene.index.SegmentInfos;
+import org.apache.lucene.store.Directory;
+import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.util.IOUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The partitions in the folder of the index, what each has of each project, and their writers. The newest partition that is written
+ * keeps its writer; backfills and deletions share a second one. Confined to the thread of {@link LogIndexer}.
+ *
+ * <p>Each commit describes only its own partition. So a partition that is lost, or a commit that is missing, leaves a gap.
+ */
+final class LogIndexCatalog implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogIndexCatalog.class);
+
+    /** Lucene would say at each start that it can be faster with a module that is not final. The reference keeps the level. */
+    private static final java.util.logging.Logger LUCENE = java.util.logging.Logger.getLogger("org.apache.lucene");
+
+    private static final String FORMAT = "format";
+    private static final String PROJECT = "project/";
+    private static final double BUFFER_MEGABYTES = 16;
+    private static final int WRITERS_MAX = 2;
+
+    /** What a commit has for each of its projects. */
+    record StoredSlice(RoomState room, LogIndexCheckpoint checkpoint) {}
+
+    private final Path folder;
+    private final double bufferMegabytes;
+    private final int documentsMax;
+    private final Map<String, ProjectCoverage> projects = new HashMap<>();
+    /** With the projects that have a slice in each. */
+    private final NavigableMap<LogIndexPartition, Set<String>> partitions =
+            new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
+
+    private final NavigableMap<LogIndexPartition, LogIndexWriter> writers =
+            new TreeMap<>(LogIndexPartition.OLDEST_FIRST);
+
+    private boolean isNew = true;
+    private String loss = "";
+
+    /** Reads the commits, and deletes what cannot be used. Only the newest partition is verified before its first use. */
+    LogIndexCatalog(Path folder, long heapBytes, int documentsMax) throws IOException {
+        this.folder = folder;
+        this.bufferMegabytes = Math.min(BUFFER_MEGABYTES, heapBytes / 8.0 / (1 << 20));
+        this.documentsMax = documentsMax;
+        LUCENE.setLevel(java.util.logging.Level.SEVERE);
+        List<LogIndexPartition> found = new ArrayList<>();
+        try (Stream<Path> files = Files.list(Files.createDirectories(folder))) {
+            for (Path file : files.toList()) {
+                String name = String.valueOf(file.getFileName());
+                if (Files.isDirectory(file)) {
+                    LogIndexPartition.named(folder, name).ifPresent(found::add);
+                } else {
+                    // The files of one index for all days.
+                    loss = name.startsWith("segments") ? "another version has written the index" : loss;
+                    Files.delete(file);
+                }
+            }
+        }
+        found.sort(LogIndexPartition.OLDEST_FIRST);
+        for (LogIndexPartition each : found) {
+            isNew = false;
+            load(each, each.equals(found.getLast()));
+        }
+    }
+
+    private void load(LogIndexPartition partition, boolean verifies) throws IOException {
+        Map<String, StoredSlice> slices = Map.of();
+        try (Directory directory = FSDirectory.open(partition.folder)) {
+            if (DirectoryReader.indexExists(directory)) {
+                Map<String, StoredSlice> stored = slicesOf(readCommit(partition, directory));
+                if (verifies) {
+                    partition.verify();
+                }
+                slices = stored;
+            }
+        } catch (IOException | RuntimeException unreadable) {
+            LOG.warn("the index {} cannot be used: {}", partition.folder, unreadable.toString());
+            loss = "the index was damaged";
+        }
+        if (slices.isEmpty()) {
+            IOUtils.rm(partition.folder);
+        }
+        slices.forEach((project, stored) -> {
+            ProjectCoverage known = of(project);
+            BatchRange range = stored.checkpoint().range();
+            // A crash can interrupt the deletion of slices. They are deleted again, because no room has this state.
+            boolean conflicts = known.slices().stream()
+                    .anyMatch(other -> other.range().overlapsOffsets(range)
+                            || known.room().epoch() != stored.room().epoch());
+            RoomState room = conflicts
+                    ? ProjectCoverage.NONE.room()
+                    : range.next() >= known.next() ? stored.room() : known.room();
+            put(project, known.with(room));
+            put(project, new Slice(partition, stored.checkpoint()));
+        });
+    }
+
+    private static SegmentInfos readCommit(LogIndexPartition partition, Directory directory) throws IOException {
+        SegmentInfos commit = SegmentInfos.readLatestCommit(directory);
+        partition.documents = commit.totalMaxDoc();
+        partition.bytes = 0;
+        for (SegmentCommitInfo each : commit) {
+            partition.bytes += each.sizeInBytes();
+        }
+        return commit;
+    }
+
+    private static Map<String, StoredSlice> slicesOf(SegmentInfos commit) throws IOException {
+        if (!LuceneDocumentBuilder.FORMAT.equals(commit.getUserData().get(FORMAT))) {
+            throw new IOException("another version has written it");
+        }
+        Map<String, StoredSlice> slices = new HashMap<>();
+        commit.getUserData().forEach((key, value) -> {
+            if (key.startsWith(PROJECT)) {
+                byte[] json = value.getBytes(StandardCharsets.UTF_8);
+                slices.put(key.substring(PROJECT.length()), SnakeCaseJson.read(json, StoredSlice.class));
+            }
+        });
+        return slices;
+    }
+
+    /** Whether there was no partition. */
+    boolean isNew() {
+        return isNew;
+    }
+
+    /** Why files were deleted when it was opened; empty if none were. */
+    String loss() {
+        return loss;
+    }
+
+    Map<String, ProjectCoverage> projects() {
+        return new HashMap<>(projects);
+    }
+
+    ProjectCoverage of(String project) {
+        return projects.getOrDefault(project, ProjectCoverage.NONE);
+    }
+
+    /** Its slices must be the same as before. */
+    void put(String project, ProjectCoverage coverage) {
+        projects.put(project, coverage);
+    }
+
+    /** It is stored with the next commit of its partition. */
+    void put(String project, Slice slice) {
+        projects.put(project, of(project).with(slice));
+        partitions.computeIfAbsent(slice.partition(), _ -> new HashSet<>()).add(project);
+    }
+
+    /** The slice that the events of a day from this offset on are added to. It may be empty, and is not put yet. */
+    Slice sliceFor(String project, long day, long offset) throws IOException {
+        ProjectCoverage coverage = of(project);
+        for (Slice each : coverage.slices()) {
+            if (each.range().next() == offset && accepts(each.partition(), day)) {
+                return each;
+            }
+        }
+        LogIndexPartition last = partitions.floorKey(new LogIndexPartition(folder, day, Integer.MAX_VALUE));
+        if (last != null && accepts(last, day) && coverage.in(last).isEmpty()) {
+            // It can have documents of a slice that was removed without them.
+            writer(last).delete(project);
+            return new Slice(last, LogIndexCheckpoint.emptyAt(offset));
+        }
+        LogIndexPartition created =
+                new LogIndexPartition(folder, day, last != null && last.day == day ? last.number + 1 : 0);
+        created.markVerified();
+        partitions.put(created, new HashSet<>());
+        commit(created, writer(created));
+        return new Slice(created, LogIndexCheckpoint.emptyAt(offset));
+    }
+
+    private boolean accepts(LogIndexPartition partition, long day) {
+        return partition.day == day && partition.documents < documentsMax;
+    }
+
+    /** Valid until the next call of this class. */
+    LogIndexWriter writer(LogIndexPartition partition) throws IOException {
+        LogIndexWriter open = writers.get(partition);
+        if (open == null) {
+            partition.verifyOnce();
+            if (writers.size() == WRITERS_MAX) {
+                closeWriter(writers.firstKey());
+            }
+            boolean isNewest = partition.equals(partitions.lastKey());
+            open = new LogIndexWriter(partition, isNewest ? bufferMegabytes : bufferMegabytes / 2);
+            writers.put(partition, open);
+        }
+        return open;
+    }
+
+    boolean hasWriter(LogIndexPartition partition) {
+        return writers.containsKey(partition);
+    }
+
+    private void closeWriter(LogIndexPartition partition) throws IOException {
+        try (LogIndexWriter open = Objects.requireNonNull(writers.remove(partition));
+                Directory directory = FSDirectory.open(partition.folder)) {
+            commit(partition, open);
+            partition.unpin();
+            var _ = readCommit(partition, directory);
+        }
+    }
+
+    /** Closes the writers of earlier days and of full partitions. */
+    void closeIdleWriters(long today) throws IOException {
+        for (LogIndexPartition each : List.copyOf(writers.keySet())) {
+            if (!accepts(each, today)) {
+                closeWriter(each);
+            }
+        }
+    }
+
+    /**
+     * Removes a project's slice, and the partition with its last one.
+     *
+     * @param erases false to leave its documents until then, which needs no disk space
+     */
+    void remove(String project, LogIndexPartition partition, boolean erases) throws IOException {
+        projects.put(project, of(project).without(partition));
+        Set<String> others = partitions.getOrDefault(partition, new HashSet<>());
+        others.remove(project);
+        if (others.isEmpty()) {
+            partitions.remove(partition);
+            partition.expire();
+            IOUtils.close(writers.remove(partition));
+            IOUtils.rm(partition.folder);
+        } else if (erases) {
+            writer(partition).delete(project);
+        }
+    }
+
+    /** Removes all slices of a project, the oldest first. */
+    void remove(String project) throws IOException {
+        for (Slice each : of(project).slices()) {
+            remove(project, each.partition(), true);
+        }
+        projects.remove(project);
+    }
+
+    /** Throws if a writer has failed, or if a partition on which a search has failed is damaged. */
+    void check(boolean suspects) throws IOException {
+        for (LogIndexWriter each : writers.values()) {
+            each.ensureOpen();
+        }
+        if (suspects) {
+            for (LogIndexPartition each : partitions.keySet()) {
+                if (each.isSuspect()) {
+                    each.verify();
+                }
+            }
+        }
+    }
+
+    /** Lets searches read all changes so far. */
+    void refresh() throws IOException {
+        for (LogIndexWriter each : writers.values()) {
+            each.refresh();
+        }
+    }
+
+    void commit() throws IOException {
+        for (Map.Entry<LogIndexPartition, LogIndexWriter> each : writers.entrySet()) {
+            commit(each.getKey(), each.getValue());
+        }
+    }
+
+    private void commit(LogIndexPartition partition, LogIndexWriter writer) throws IOException {
+        Map<String, String> data = new HashMap<>(Map.of(FORMAT, LuceneDocumentBuilder.FORMAT));
+        for (String project : partitions.getOrDefault(partition, Set.of())) {
+            ProjectCoverage coverage = of(project);
+            StoredSlice stored = new StoredSlice(
+                    coverage.room(), coverage.in(partition).orElseThrow().checkpoint());
+            data.put(PROJECT + project, new String(SnakeCaseJson.write(stored), StandardCharsets.UTF_8));
+        }
+        writer.commit(data);
+    }
+
+    long bytes() {
+        return partitions.keySet().stream().mapToLong(each -> each.bytes).sum();
+    }
+
+    /** Drops what is not committed. Searches keep their readers until {@link #closeReaders}. */
+    @Override
+    public void close() throws IOException {
+        List<LogIndexWriter> open = List.copyOf(writers.values());
+        writers.clear();
+        IOUtils.close(open);
+    }
+
+    void closeReaders() {
+        partitions.keySet().forEach(LogIndexPartition::unpin);
+    }
+}

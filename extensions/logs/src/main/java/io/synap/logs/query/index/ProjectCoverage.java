@@ -1,0 +1,136 @@
+package io.synap.logs.query.index;
+
+import io.synap.client.room.RoomInfo;
+import io.synap.protocol.operation.EpochSequenceNumbers;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Which events of a project's room are in which partition. The events after the last slice are the <em>tail</em>. The other ones
+ * that no slice has are <em>gaps</em>; they exist while earlier days are backfilled. Immutable.
+ *
+ * @param slices sorted by offset, without overlap; at most one for each partition
+ * @param surveyed the record times of parts of the gaps, sorted by offset
+ */
+record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> surveyed) {
+    static final ProjectCoverage NONE = new ProjectCoverage(new RoomState(-1, 0, 0), List.of(), List.of());
+
+    /**
+     * The room when it was last compared with the index.
+     *
+     * @param epoch tells this room from an earlier one of the same name. The time of its creation cannot: it moves with the wall clock
+     * @param first the offset of its oldest event
+     * @param holes how many events were removed between its first and its last one
+     */
+    record RoomState(long epoch, long first, long holes) {
+        static RoomState of(RoomInfo room) {
+            long first = room.length() == 0 ? room.nextOffset() : room.firstOffset();
+            return new RoomState(
+                    room.epoch(), first, EpochSequenceNumbers.count(first, room.nextOffset()) - room.length());
+        }
+
+        /** A restore can bring back events that the retention or a purge has removed. */
+        boolean canBecome(RoomState later) {
+            return epoch == later.epoch && (later.first > first || (later.first == first && later.holes >= holes));
+        }
+    }
+
+    record Slice(LogIndexPartition partition, LogIndexCheckpoint checkpoint) {
+        BatchRange range() {
+            return checkpoint.range();
+        }
+
+        Slice with(LogIndexCheckpoint other) {
+            return new Slice(partition, other);
+        }
+    }
+
+    /** Events of a gap that were ingested on one day. */
+    record SurveyedDay(long day, BatchRange range) {}
+
+    /** The offset at which the tail starts. */
+    long next() {
+        return slices.isEmpty() ? 0 : slices.getLast().range().next();
+    }
+
+    Optional<Slice> in(LogIndexPartition partition) {
+        return slices.stream().filter(each -> each.partition.equals(partition)).findFirst();
+    }
+
+    /** The gaps of a room that starts at this offset. */
+    List<BatchRange> gaps(long first) {
+        return BatchRange.gaps(first, next(), slices.stream().map(Slice::range).toList());
+    }
+
+    /** The parts of a gap whose record times are not known. */
+    List<BatchRange> unsurveyed(BatchRange gap) {
+        return BatchRange.gaps(
+                gap.first(),
+                gap.next(),
+                surveyed.stream().map(SurveyedDay::range).toList());
+    }
+
+    /** Whether a gap can have records from one time to before another. */
+    boolean hasGapAt(RoomInfo other, long fromNanos, long toNanos) {
+        return gaps(RoomState.of(other).first).stream()
+                .anyMatch(gap -> !unsurveyed(gap).isEmpty()
+                        || surveyed.stream()
+                                .anyMatch(day ->
+                                        day.range.overlapsOffsets(gap) && day.range.overlapsTimes(fromNanos, toNanos)));
+    }
+
+    /** The number of events in the tail. At least 1 until the index has passed the offsets that a crash has skipped. */
+    long tail(RoomInfo other) {
+        return count(Math.max(next(), RoomState.of(other).first), other.nextOffset(), other);
+    }
+
+    /** The number of events in the gaps and the tail. */
+    long behind(RoomInfo other) {
+        long inGaps = gaps(RoomState.of(other).first).stream()
+                .mapToLong(gap -> count(gap.first(), gap.next(), other))
+                .sum();
+        return Math.min(tail(other) + inGaps, other.length());
+    }
+
+    private static long count(long from, long to, RoomInfo other) {
+        return from >= to ? 0 : Math.min(Math.max(1, EpochSequenceNumbers.count(from, to)), other.length());
+    }
+
+    /** Whether the index can have events that the room has removed from its middle. */
+    boolean hasRemoved(RoomInfo other) {
+        return room.holes < RoomState.of(other).holes && !slices.isEmpty();
+    }
+
+    /** Whether the index has exactly the events that the room had. */
+    boolean has(RoomInfo other) {
+        return behind(other) == 0 && !hasRemoved(other);
+    }
+
+    ProjectCoverage with(RoomState other) {
+        return new ProjectCoverage(other, slices, surveyed);
+    }
+
+    ProjectCoverage withSurveyed(List<SurveyedDay> days) {
+        return new ProjectCoverage(room, slices, List.copyOf(days));
+    }
+
+    /** Adds or replaces the slice of its partition. A crash takes back the newest events, so older slices keep one mark. */
+    ProjectCoverage with(Slice slice) {
+        List<Slice> all = new ArrayList<>(without(slice.partition).slices);
+        all.add(slice);
+        all.sort(Comparator.comparingLong(each -> each.range().first()));
+        all.subList(0, all.size() - 1).replaceAll(each -> each.with(each.checkpoint.withLastMarkOnly()));
+        return new ProjectCoverage(room, List.copyOf(all), surveyed);
+    }
+
+    ProjectCoverage without(LogIndexPartition partition) {
+        return new ProjectCoverage(
+                room,
+                slices.stream()
+                        .filter(each -> !each.partition.equals(partition))
+                        .toList(),
+                surveyed);
+    }
+}

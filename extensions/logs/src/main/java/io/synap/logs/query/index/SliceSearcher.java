@@ -1,0 +1,115 @@
+package io.synap.logs.query.index;
+
+import io.synap.logs.query.index.ProjectCoverage.Slice;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.apache.lucene.index.DirectoryReader;
+import org.apache.lucene.index.DocValuesSkipper;
+import org.apache.lucene.index.LeafReaderContext;
+import org.apache.lucene.index.Term;
+import org.apache.lucene.util.Bits;
+import org.apache.lucene.util.FixedBitSet;
+import org.jspecify.annotations.Nullable;
+
+/** A project's documents in one partition, during one search. It holds the reader only while it is read. Confined to one thread. */
+final class SliceSearcher implements AutoCloseable {
+    /**
+     * What all slices of a search have in common.
+     *
+     * @param firstOffset of the room
+     * @param hidden the soft-deleted files
+     */
+    record Filter(LogSearchCriteria criteria, long firstOffset, Set<String> hidden, long deadlineNanos) {}
+
+    /** A segment with the documents that can pass, which are found when they are first needed. */
+    final class Part {
+        final LuceneSegmentSearcher segment;
+        private SearchPredicate.@Nullable Match match;
+
+        private Part(LuceneSegmentSearcher segment) {
+            this.segment = segment;
+        }
+
+        SearchPredicate.Match match() throws IOException {
+            segment.checkTime();
+            if (match == null) {
+                match = filter.criteria.condition.match(segment, scope(segment));
+            }
+            return match;
+        }
+    }
+
+    final Slice slice;
+    private final Filter filter;
+    private final PartitionReaderCache readers;
+    private @Nullable DirectoryReader reader;
+    private boolean isInUse;
+
+    SliceSearcher(Slice slice, Filter filter, PartitionReaderCache readers) {
+        this.slice = slice;
+        this.filter = filter;
+        this.readers = readers;
+    }
+
+    /** The segments that can have records of the search, the newest first. They are valid until {@link #close}. */
+    List<Part> open() throws IOException {
+        close();
+        LuceneSegmentSearcher.checkTime(filter.deadlineNanos);
+        isInUse = true;
+        reader = readers.acquire(slice.partition());
+        List<Part> parts = new ArrayList<>();
+        if (reader == null) {
+            return parts;
+        }
+        LogSearchCriteria criteria = filter.criteria;
+        Term project = new Term(
+                LuceneDocumentBuilder.KEYS, LuceneDocumentBuilder.key(LuceneDocumentBuilder.PROJECT, criteria.project));
+        for (LeafReaderContext leaf : reader.leaves().reversed()) {
+            DocValuesSkipper times = leaf.reader().getDocValuesSkipper(LuceneDocumentBuilder.TIME);
+            if (times.maxValue() >= criteria.fromNanos
+                    && times.minValue() < criteria.toNanos
+                    && leaf.reader().docFreq(project) > 0) {
+                parts.add(new Part(new LuceneSegmentSearcher(leaf.reader(), filter.deadlineNanos)));
+            }
+        }
+        return parts;
+    }
+
+    /** Whether it is open, or has failed to open. */
+    boolean isInUse() {
+        return isInUse;
+    }
+
+    /** The documents of the slice in the range of time. */
+    private FixedBitSet scope(LuceneSegmentSearcher segment) throws IOException {
+        LogSearchCriteria criteria = filter.criteria;
+        FixedBitSet all = segment.none();
+        all.set(0, all.length());
+        Bits live = segment.reader.getLiveDocs();
+        if (live != null) {
+            live.applyMask(all, 0);
+        }
+        all = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, all);
+        segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
+        segment.keepRange(
+                LuceneDocumentBuilder.PLACE,
+                Math.max(filter.firstOffset, slice.range().first()) * LuceneDocumentBuilder.PLACES,
+                slice.range().next() * LuceneDocumentBuilder.PLACES - 1,
+                all);
+        all.andNot(segment.withAnyKey("source", filter.hidden, all));
+        return all;
+    }
+
+    /** Releases the reader. It can be opened again. */
+    @Override
+    public void close() {
+        DirectoryReader open = reader;
+        reader = null;
+        isInUse = false;
+        if (open != null) {
+            LogIndexPartition.release(open);
+        }
+    }
+}
