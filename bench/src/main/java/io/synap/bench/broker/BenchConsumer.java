@@ -8,11 +8,11 @@ public interface BenchConsumer extends Closeable {
     /** The action of {@link BenchConsumer#take}. */
     @FunctionalInterface
     interface Action {
-        int take() throws IOException;
+        int take() throws IOException, InterruptedException;
     }
     /**
      * Receives and acknowledges up to a batch of messages; returns their number, or 0 after at most a tenth of a second
-     * if there was none. Throws an exception if a message is not the {@link BenchmarkPayload}.
+     * if there was none. Throws an exception if a message is not one that was sent.
      */
     int take() throws IOException, InterruptedException;
 
@@ -20,7 +20,7 @@ public interface BenchConsumer extends Closeable {
     static BenchConsumer over(Closeable connection, Action action) {
         return new BenchConsumer() {
             @Override
-            public int take() throws IOException {
+            public int take() throws IOException, InterruptedException {
                 return action.take();
             }
 

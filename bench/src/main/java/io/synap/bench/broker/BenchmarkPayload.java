@@ -10,6 +10,12 @@ public final class BenchmarkPayload {
     private static final byte[] CONTENT =
             "0123456789abcdefghijklmnopqrstuvwxyz".repeat(3).substring(0, BYTES).getBytes(StandardCharsets.US_ASCII);
 
+    /** Throws an exception if a received message is wrong. */
+    @FunctionalInterface
+    interface Check {
+        void require(byte[] bytes, int from, int length);
+    }
+
     private BenchmarkPayload() {}
 
     /** A separate copy for each client, because arrays can be modified. */

@@ -8,6 +8,7 @@ import io.nats.client.Message;
 import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.PullSubscribeOptions;
+import io.nats.client.PushSubscribeOptions;
 import io.nats.client.api.AckPolicy;
 import io.nats.client.api.ConsumerConfiguration;
 import io.nats.client.api.PublishAck;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /** NATS JetStream with file storage, through its official Java client. A stream's subject is its name. Thread-safe, no state. */
 public enum JetStreamClient implements BrokerBenchClient {
@@ -73,13 +75,18 @@ public enum JetStreamClient implements BrokerBenchClient {
 
     @Override
     public BenchPublisher publisher(int port, String name) throws IOException, InterruptedException {
+        byte[] payload = BenchmarkPayload.copy();
+        return publisher(port, name, () -> payload);
+    }
+
+    static BenchPublisher publisher(int port, String name, Supplier<byte[]> payloads)
+            throws IOException, InterruptedException {
         Connection connection = connect(port);
         JetStream jetStream = connection.jetStream();
-        byte[] payload = BenchmarkPayload.copy();
         List<CompletableFuture<PublishAck>> outstanding = new ArrayList<>();
         return BenchPublisher.over(() -> close(connection), count -> {
             for (int i = 0; i < count; i++) {
-                outstanding.add(jetStream.publishAsync(name, payload));
+                outstanding.add(jetStream.publishAsync(name, payloads.get()));
             }
             try {
                 for (CompletableFuture<PublishAck> ack : outstanding) {
@@ -110,6 +117,31 @@ public enum JetStreamClient implements BrokerBenchClient {
             }
             return messages.size();
         });
+    }
+
+    /** Reads the stream once. The server pushes the messages with flow control, so no batch waits for a request. */
+    static BenchConsumer orderedConsumer(int port, String name, int batch, BenchmarkPayload.Check check)
+            throws IOException, InterruptedException {
+        Connection connection = connect(port);
+        try {
+            JetStreamSubscription subscription = connection
+                    .jetStream()
+                    .subscribe(
+                            name, PushSubscribeOptions.builder().ordered(true).build());
+            return BenchConsumer.over(() -> close(connection), () -> {
+                for (int taken = 0; taken < batch; taken++) {
+                    Message message = subscription.nextMessage(WAIT);
+                    if (message == null) {
+                        return taken;
+                    }
+                    check.require(message.getData(), 0, message.getData().length);
+                }
+                return batch;
+            });
+        } catch (JetStreamApiException e) {
+            connection.close();
+            throw new MeasurementException("the subscription to NATS failed: " + e.getMessage(), e);
+        }
     }
 
     private JetStreamSubscription subscribe(Connection connection, String name) throws IOException {

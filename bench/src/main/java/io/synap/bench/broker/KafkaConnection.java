@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /**
@@ -96,6 +97,11 @@ final class KafkaConnection implements Closeable {
 
     /** Appends one batch, and waits for its acknowledgement. */
     void produce(int count) throws IOException {
+        produce(count, () -> payload);
+    }
+
+    /** @param values each has 64 to 8,191 bytes */
+    void produce(int count, Supplier<byte[]> values) throws IOException {
         ByteBuffer out =
                 begin(Api.PRODUCE).putShort(NULL).putShort(ALL_REPLICAS).putInt((int) TIMEOUT.toMillis());
         int start = partition(out).putInt(0).position();
@@ -111,12 +117,13 @@ final class KafkaConnection implements Closeable {
                 .putInt(-1)
                 .putInt(count);
         for (int i = 0; i < count; i++) {
-            putVarint(out, RECORD_BYTES + (i < 64 ? 1 : 2));
+            byte[] value = values.get();
+            putVarint(out, RECORD_BYTES - BenchmarkPayload.BYTES + value.length + (i < 64 ? 1 : 2));
             out.put((byte) 0).put((byte) 0);
             putVarint(out, i);
             putVarint(out, NULL);
-            putVarint(out, payload.length);
-            out.put(payload).put((byte) 0);
+            putVarint(out, value.length);
+            out.put(value).put((byte) 0);
         }
         int length = out.position() - start;
         checksum.reset();

@@ -1,6 +1,7 @@
 package io.synap.bench.broker;
 
 import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BenchRespRequest;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 
@@ -13,15 +14,19 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
         return new RespBenchPublisher(new BenchRespClient(port), (request, count) -> {
             byte[] payload = BenchmarkPayload.copy();
             for (int i = 0; i < count; i++) {
-                request.begin(5).word("XADD").word(room).word("*").word(FIELD).word(payload);
+                append(request, room, payload);
             }
             return count;
         });
     }
 
+    static void append(BenchRespRequest request, String room, byte[] payload) {
+        request.begin(5).word("XADD").word(room).word("*").word(FIELD).word(payload);
+    }
+
     @Override
     public BenchConsumer taker(int port, String room, int batch) throws IOException {
-        return new RangeReader(new BenchRespClient(port), room, batch);
+        return new RangeReader(new BenchRespClient(port), room, batch, BenchmarkPayload::require);
     }
 
     @Override
@@ -30,7 +35,7 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
     }
 
     /** Confined to one thread. */
-    private static final class RangeReader implements BenchConsumer {
+    static final class RangeReader implements BenchConsumer {
         private static final int ID_BYTES_MAX = 48;
         private static final byte[] XRANGE = BenchRespClient.ascii("XRANGE");
         private static final byte[] COUNT = BenchRespClient.ascii("COUNT");
@@ -40,6 +45,7 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
         private final BenchRespClient link;
         private final byte[] room;
         private final int batch;
+        private final BenchmarkPayload.Check check;
         private final byte[] batchText;
         /** "(" and the id of the last event received. */
         private final byte[] after = new byte[ID_BYTES_MAX + 1];
@@ -47,7 +53,8 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
         private int afterLength;
         private boolean atStart = true;
 
-        RangeReader(BenchRespClient link, String room, int batch) {
+        RangeReader(BenchRespClient link, String room, int batch, BenchmarkPayload.Check check) {
+            this.check = check;
             this.link = link;
             this.room = BenchRespClient.ascii(room);
             this.batch = batch;
@@ -84,7 +91,7 @@ public final class RespStreamBenchClient implements BrokerBenchClient {
             require(link.array() == 2);
             require(link.bulk() == FIELD.length());
             int length = link.bulk();
-            BenchmarkPayload.require(link.bytes(), link.bulkStart(), length);
+            check.require(link.bytes(), link.bulkStart(), length);
         }
 
         private static void require(boolean asExpected) {

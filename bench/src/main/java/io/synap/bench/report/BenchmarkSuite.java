@@ -109,6 +109,19 @@ public enum BenchmarkSuite {
         - **latency**: the open loop of [the key-value suite](benchmarks.md) with `XADD` of 64 bytes to eight rooms, which are deleted
           after each rate. It measures only the servers that speak the Redis protocol.
         """),
+    HISTORY("Benchmarks: history on disk", """
+        - Events are numbered orders in JSON of 1,000 bytes, with random ids and a signature. Readers compare every byte.
+          Rooms have a `memory_bytes` of 16 MB, and all servers sync each second. Only Synap compresses. Generator and
+          peers are those of [the streams](benchmarks-stream.md).
+        - **capacity**: one room, with `memory.max` 512 MB. Peak memory is `VmHWM`. A restart follows a clean stop.
+        - **append**: a round is a tenth of the events. The room *without history* trims to 16 MB. Kafka gets each pipeline
+          as one record batch.
+        - **read**: one consumer, with `XRANGE COUNT 500` or as an ordered push consumer of NATS. *Cold* follows the
+          eviction of the server's files from the page cache, and *warm* follows that.
+        - **get**: an open loop of GETs. The *paced* reader takes 50 MB a second, the *unpaced* one competes with server
+          and generator for the cores; CPU includes their reads. For *hung*, FIFOs replace the files of a room, and eight
+          reads block until they time out.
+        """),
     PUBSUB("Benchmarks: pub/sub", """
         - **The load generator** is the same for all servers and runs in the benchmark's process: one
           thread publishes on one connection, another reads the connections of all subscribers. Messages are encoded in

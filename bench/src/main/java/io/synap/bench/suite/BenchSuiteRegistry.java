@@ -2,6 +2,7 @@ package io.synap.bench.suite;
 
 import io.synap.bench.broker.AmqpBenchClient;
 import io.synap.bench.broker.BrokerBenchClient;
+import io.synap.bench.broker.EventSequenceClients;
 import io.synap.bench.broker.JetStreamClient;
 import io.synap.bench.broker.KafkaBenchClient;
 import io.synap.bench.broker.KafkaProducerClient;
@@ -36,6 +37,11 @@ import io.synap.bench.row.FanoutBenchmark;
 import io.synap.bench.row.FeatureOverheadBenchmark;
 import io.synap.bench.row.FullSyncBenchmark;
 import io.synap.bench.row.GridCostBenchmark;
+import io.synap.bench.row.HistoryAppendBenchmark;
+import io.synap.bench.row.HistoryCapacityBenchmark;
+import io.synap.bench.row.HistoryIsolationBenchmark;
+import io.synap.bench.row.HistoryReadBenchmark;
+import io.synap.bench.row.HistoryRooms;
 import io.synap.bench.row.HttpBenchmark;
 import io.synap.bench.row.IdleClusterBenchmark;
 import io.synap.bench.row.IdleServerBenchmark;
@@ -159,6 +165,12 @@ public final class BenchSuiteRegistry {
                     new Sizes(5_000_000, 2),
                     new Sizes(1_000_000, 2),
                     BenchSuiteRegistry::streams),
+            new Entry(
+                    BenchmarkSuite.HISTORY,
+                    "Rooms with history on disk, compared with Kafka and NATS JetStream.",
+                    new Sizes(10_000_000, 3),
+                    new Sizes(1_000_000, 2),
+                    BenchSuiteRegistry::history),
             new Entry(
                     BenchmarkSuite.PUBSUB,
                     "Pub/sub, compared with Redis and NATS.",
@@ -342,6 +354,21 @@ public final class BenchSuiteRegistry {
                 .add("read", new BrokerThroughputBenchmark("stream.read", Spec.READ, targets))
                 .add("memory", new MessageMemoryBenchmark("stream", "events", targets))
                 .add("latency", new LatencyBenchmark("stream.latency", "XADD, everysec", LoadProtocol.STREAMS, 25_000));
+    }
+
+    private static void history(SuitePlan plan) {
+        BrokerBenchClient sealed = EventSequenceClients.sealedRoom(HistoryRooms.MEMORY_BYTES);
+        List<BenchmarkTarget<BrokerBenchClient>> appenders = plan.targets(sealed);
+        BrokerBenchClient trimmed = EventSequenceClients.trimmedRoom(HistoryRooms.MEMORY_BYTES);
+        appenders.add(
+                new BenchmarkTarget<>("without history", appenders.getFirst().source(), trimmed));
+        plan.peer("kafka").ifPresent(addTo(appenders, "Kafka", EventSequenceClients.KAFKA));
+        List<BenchmarkTarget<BrokerBenchClient>> readers = plan.targets(sealed);
+        plan.peer("nats").ifPresent(addTo(readers, "NATS JetStream", EventSequenceClients.JETSTREAM));
+        plan.add("capacity", new HistoryCapacityBenchmark())
+                .add("append", new HistoryAppendBenchmark(appenders))
+                .add("read", new HistoryReadBenchmark(readers))
+                .add("get", new HistoryIsolationBenchmark());
     }
 
     private static void pubSub(SuitePlan plan) {

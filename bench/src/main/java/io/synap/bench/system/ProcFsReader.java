@@ -31,6 +31,11 @@ public final class ProcFsReader {
         return parseKib(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "VmHWM");
     }
 
+    /** The bytes that the process has read from disks, not from the page cache. */
+    public static long diskReadBytes(long pid) throws IOException {
+        return Long.parseLong(field(Files.readAllLines(Path.of("/proc", Long.toString(pid), "io")), "read_bytes"));
+    }
+
     /** The CPUs that this process may use, such as {@code 0-3,8}. */
     static String allowedCpus() throws IOException {
         return field(Files.readAllLines(Path.of("/proc/self/status")), "Cpus_allowed_list");

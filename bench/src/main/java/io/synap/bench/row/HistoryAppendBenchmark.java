@@ -1,0 +1,75 @@
+package io.synap.bench.row;
+
+import io.synap.bench.broker.BrokerBenchClient;
+import io.synap.bench.broker.BrokerDestination;
+import io.synap.bench.broker.ConnectionPool;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.harness.BenchmarkTarget;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.OperationCost;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Appends while older events are sealed. A round is a number of events and not a time, which bounds the disk space. Confined to the
+ * measuring thread.
+ */
+public final class HistoryAppendBenchmark implements BenchmarkScenario {
+    private static final int PUBLISHERS = 4;
+    private static final int BATCH = 100;
+
+    private final List<BenchmarkTarget<BrokerBenchClient>> targets;
+
+    /** @param targets the room with history first */
+    public HistoryAppendBenchmark(List<BenchmarkTarget<BrokerBenchClient>> targets) {
+        this.targets = targets;
+    }
+
+    @Override
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        long events = HistoryRooms.events(env, 10);
+        env.startTargets(targets, BenchPersistenceMode.EVERYSEC);
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
+            env.say("warming %s", target.name());
+            var _ = destination(env, target).create();
+            // Kafka does its work for each request, so its compiler needs many of them.
+            var _ = append(env, target, events / 5, 1);
+            var _ = append(env, target, events, BATCH);
+        }
+        for (int round = 0; round < env.rounds(); round++) {
+            for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+                OperationCost cost = append(env, target, events, BATCH);
+                HistoryRooms.keep(env, "history.append", "append, pipeline 100, everysec", target.name(), cost);
+            }
+        }
+        long appended = events / 5 + events * (env.rounds() + 1);
+        for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
+            boolean isTrimmed = target.source().equals(env.ours()) && !target.equals(targets.getFirst());
+            if (!isTrimmed) {
+                destination(env, target).requireHeld(appended);
+            }
+        }
+        env.note(
+                "%d publishers; Synap's history files have %.0f bytes for each event",
+                PUBLISHERS, HistoryRooms.awaitSealed(env.server(targets.getFirst())) / appended);
+    }
+
+    private static BrokerDestination destination(BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target) {
+        return new BrokerDestination(target.client(), env.server(target).port(), target.id());
+    }
+
+    private static OperationCost append(
+            BenchmarkEnvironment env, BenchmarkTarget<BrokerBenchClient> target, long events, int batch)
+            throws IOException, InterruptedException {
+        BenchServer server = env.server(target);
+        try (ConnectionPool pool = destination(env, target).connect(PUBLISHERS, 0, batch)) {
+            CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+            var _ = pool.publish(events);
+            return watch.per(events);
+        }
+    }
+}

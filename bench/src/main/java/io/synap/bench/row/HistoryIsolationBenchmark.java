@@ -1,0 +1,204 @@
+package io.synap.bench.row;
+
+import io.synap.bench.broker.BenchConsumer;
+import io.synap.bench.broker.BrokerDestination;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoadThreads;
+import io.synap.bench.load.MeasurementWindow;
+import io.synap.bench.load.OpenLoopGenerator;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.MeasurementException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+
+/** The latency of GET while history is read, and while the reads of its files never return. Confined to the measuring thread. */
+public final class HistoryIsolationBenchmark implements BenchmarkScenario {
+    private static final String ID = "history.get.";
+    private static final long KEYS = 100_000;
+    private static final int CONNECTIONS = 16;
+    private static final int READ_BATCH = 100;
+    private static final long PACED_EVENTS_PER_SECOND = 50_000;
+    private static final long HUNG_EVENTS = 100_000;
+    private static final int HUNG_READERS = 8;
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final AtomicLong readEvents = new AtomicLong();
+    private volatile boolean mayRead;
+
+    @Override
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        // A blocked read outlasts a window and the second before it.
+        long waitMillis = env.settings().steady().plusSeconds(2).toMillis();
+        BenchServer server = env.startOurs(
+                BenchPersistenceMode.EVERYSEC,
+                HistoryRooms.MEMORY_MAX,
+                "persistence.history.read_timeout_millis=" + waitMillis);
+        long firstMillis = System.currentTimeMillis();
+        var _ = HistoryRooms.fill(server, HistoryRooms.sealedRoom(server, "hung"), HUNG_EVENTS);
+        long lastMillis = System.currentTimeMillis();
+        var _ = HistoryRooms.awaitSealed(server);
+        List<Path> hungFiles;
+        try (Stream<Path> files = Files.list(env.dataFolder(server).resolve("history"))) {
+            hungFiles = files.filter(Files::isRegularFile).toList();
+        }
+        BrokerDestination room = HistoryRooms.sealedRoom(server, "orders");
+        long events = HistoryRooms.events(env, 10);
+        var _ = HistoryRooms.fill(server, room, events);
+        var _ = HistoryRooms.awaitSealed(server);
+        ClosedLoopGenerator.load(server.port(), 0, KEYS, 4);
+        var _ = ClosedLoopGenerator.mixed(server.port(), KEYS, 4, env.warmUp(env.ours()), 0);
+        var _ = HistoryRooms.read(server, room, events);
+        var _ = new OpenLoopGenerator(plan(env, server))
+                .run(MeasurementWindow.of(env.settings().steady()));
+
+        for (int round = 0; round < env.rounds(); round++) {
+            double alone = get(env, server, "alone", "alone");
+            stretch(env, "paced", whileReading(env, server, room, events, true) / alone);
+            stretch(env, "unpaced", whileReading(env, server, room, events, false) / alone);
+        }
+        double alone = env.own(ID + "alone.p99", "", "ms").median(server.name());
+        try {
+            replaceByFifos(env, hungFiles);
+            for (int round = 0; round < env.rounds(); round++) {
+                stretch(env, "hung", whileHung(env, server, firstMillis, lastMillis) / alone);
+            }
+        } finally {
+            for (Path fifo : hungFiles) {
+                // A writer lets the blocked readers continue, so that the server can stop.
+                try (var _ = new RandomAccessFile(fifo.toFile(), "rw")) {
+                    Files.delete(fifo);
+                }
+            }
+        }
+    }
+
+    private static OpenLoopGenerator.Plan plan(BenchmarkEnvironment env, BenchServer server) {
+        return new OpenLoopGenerator.Plan(server.port(), env.settings().requestsPerSecond(), CONNECTIONS, KEYS, 0);
+    }
+
+    /** Returns the p99 in milliseconds. */
+    private static double get(BenchmarkEnvironment env, BenchServer server, String id, String title)
+            throws IOException {
+        OpenLoopGenerator.Plan plan = plan(env, server);
+        CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+        Histogram latency = new OpenLoopGenerator(plan)
+                .run(MeasurementWindow.of(env.settings().steady()))
+                .latencyNanos();
+        long requests = latency.getTotalCount()
+                + (long) (plan.requestsPerSecond() * plan.warmUp().toMillis() / 1000);
+        double cpu = watch.per(requests).serverMicros();
+        double p99 = latency.getValueAtPercentile(99) / 1e6;
+        env.own(ID + id + ".p50", "GET " + title + ", p50", "ms").add(latency.getValueAtPercentile(50) / 1e6);
+        env.own(ID + id + ".p99", "GET " + title + ", p99", "ms").unguarded().add(p99);
+        env.own(ID + id + ".cpu", "GET " + title, "µs CPU/op").add(cpu);
+        env.say("GET %s: p99 %.2f ms, %.2f µs CPU", title, p99, cpu);
+        return p99;
+    }
+
+    private static void stretch(BenchmarkEnvironment env, String id, double factor) {
+        env.own(ID + id + ".stretch", "p99 with " + id + " reads / alone", "×")
+                .unguarded()
+                .add(factor);
+    }
+
+    private double whileReading(
+            BenchmarkEnvironment env, BenchServer server, BrokerDestination room, long events, boolean isPaced)
+            throws IOException, InterruptedException {
+        String id = isPaced ? "paced" : "unpaced";
+        try (LoadThreads threads = new LoadThreads(1)) {
+            readEvents.set(0);
+            mayRead = true;
+            long start = System.nanoTime();
+            Future<?> reader = threads.start(() -> read(room, events, isPaced));
+            double p99;
+            try {
+                p99 = get(env, server, id, "with " + id + " reads");
+            } finally {
+                mayRead = false;
+            }
+            env.own(ID + id + ".reads", id + " reads of history", "event/s")
+                    .unguarded()
+                    .add(readEvents.get() * 1e9 / (System.nanoTime() - start));
+            threads.join(List.of(reader), TIMEOUT);
+            return p99;
+        }
+    }
+
+    private void read(BrokerDestination room, long events, boolean isPaced) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        while (mayRead) {
+            try (BenchConsumer consumer = room.client().taker(room.port(), room.name(), READ_BATCH)) {
+                for (long left = events; left > 0 && mayRead; ) {
+                    int taken = consumer.take();
+                    left -= taken;
+                    long due = start + readEvents.addAndGet(taken) * 1_000_000_000 / PACED_EVENTS_PER_SECOND;
+                    if (isPaced) {
+                        LockSupport.parkNanos(due - System.nanoTime());
+                    }
+                }
+            }
+        }
+    }
+
+    /** Opening a FIFO that has no writer blocks, as a disk that hangs does. */
+    private static void replaceByFifos(BenchmarkEnvironment env, List<Path> files)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("mkfifo"));
+        for (Path file : files) {
+            Files.delete(file);
+            command.add(file.toString());
+        }
+        var _ = env.children().start(new ProcessBuilder(command)).awaitSuccess("mkfifo", TIMEOUT);
+    }
+
+    /** The readers start at different times in the first half of the room, so they need different files. */
+    private static double whileHung(BenchmarkEnvironment env, BenchServer server, long firstMillis, long lastMillis)
+            throws IOException {
+        List<BenchRespClient> readers = new ArrayList<>();
+        try {
+            for (int i = 0; i < HUNG_READERS; i++) {
+                long from = firstMillis + (lastMillis - firstMillis) * i / (2 * HUNG_READERS);
+                readers.add(server.connect());
+                readers.getLast().request().command("XRANGE", "hung", Long.toString(from), "+", "COUNT", "1");
+                readers.getLast().send();
+            }
+            double p99 = get(env, server, "hung", "with hung reads");
+            for (BenchRespClient reader : readers) {
+                requireTimeout(reader);
+            }
+            return p99;
+        } finally {
+            for (BenchRespClient reader : readers) {
+                reader.close();
+            }
+        }
+    }
+
+    private static void requireTimeout(BenchRespClient reader) throws IOException {
+        try {
+            reader.skip();
+        } catch (MeasurementException refused) {
+            if (String.valueOf(refused.getMessage()).contains("TRYAGAIN")) {
+                return;
+            }
+            throw refused;
+        }
+        throw new MeasurementException("a read of history did not hang");
+    }
+}

@@ -1,0 +1,82 @@
+package io.synap.bench.row;
+
+import io.synap.bench.broker.BrokerDestination;
+import io.synap.bench.broker.ConnectionPool;
+import io.synap.bench.broker.EventSequenceClients;
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+
+/** What the rows of the suite {@code history} have in common. Thread-safe, no state. */
+public final class HistoryRooms {
+    /** The {@code memory_bytes} of a room. */
+    public static final long MEMORY_BYTES = 16 << 20;
+
+    static final String MEMORY_MAX = "memory.max=512mb";
+    static final int BATCH = 500;
+
+    private static final Duration SEAL_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    private HistoryRooms() {}
+
+    /** A part of {@code --keys}, in whole batches. It is enough to be sealed. */
+    static long events(BenchmarkEnvironment env, int divisor) {
+        return Math.max(env.settings().keys() / divisor / BATCH, 100) * BATCH;
+    }
+
+    static BrokerDestination sealedRoom(BenchServer server, String name) {
+        return new BrokerDestination(EventSequenceClients.sealedRoom(MEMORY_BYTES), server.port(), name);
+    }
+
+    /** Creates the stream and appends the sequence. */
+    static OperationCost fill(BenchServer server, BrokerDestination to, long events)
+            throws IOException, InterruptedException {
+        try (ConnectionPool pool = to.create().connect(1, 0, BATCH)) {
+            CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+            var _ = pool.publish(events);
+            OperationCost cost = watch.per(events);
+            to.requireHeld(events);
+            return cost;
+        }
+    }
+
+    /** Reads and verifies the events from the first one on. The time includes the creation of the consumer. */
+    static OperationCost read(BenchServer server, BrokerDestination from, long events)
+            throws IOException, InterruptedException {
+        CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
+        try (ConnectionPool pool = from.connect(0, 1, BATCH)) {
+            var _ = pool.take(events);
+            return watch.per(events);
+        }
+    }
+
+    /** Waits until Synap has sealed what is due and has written it. Returns the size of its history files. */
+    static double awaitSealed(BenchServer server) throws IOException {
+        long deadline = System.nanoTime() + SEAL_TIMEOUT.toNanos();
+        double before = -1;
+        while (System.nanoTime() - deadline < 0) {
+            double bytes = server.metric("synap_history_disk_bytes");
+            if (bytes > 0 && bytes == before && server.metric("synap_history_unwritten_bytes") == 0) {
+                return bytes;
+            }
+            before = bytes;
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+        throw new MeasurementException("the events were not sealed within " + SEAL_TIMEOUT.toSeconds() + " s");
+    }
+
+    /** Adds the throughput and the CPU time of a server beside others. */
+    static void keep(BenchmarkEnvironment env, String id, String title, String server, OperationCost cost) {
+        env.versusPeers(id + ".throughput", title, "event/s").add(server, cost.perSecond());
+        env.versusPeers(id + ".cpu", title, "µs CPU/event").add(server, cost.serverMicros());
+        env.say(
+                "%-16s %s: %,.0f event/s, %.2f µs CPU; generator %.2f µs CPU",
+                server, title, cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
+    }
+}

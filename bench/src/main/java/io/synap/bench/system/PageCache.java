@@ -1,0 +1,32 @@
+package io.synap.bench.system;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** The kernel's cache of files. Thread-safe, no state. */
+public final class PageCache {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private PageCache() {}
+
+    /** Syncs the files below a folder and drops their pages. That needs no privilege, and leaves other files cached. */
+    public static void evict(ChildProcessRegistry children, Path folder) throws IOException, InterruptedException {
+        var _ = children.start(new ProcessBuilder("sync", "--file-system", folder.toString()))
+                .awaitSuccess("sync", TIMEOUT);
+        var _ = children.start(new ProcessBuilder(
+                        "find",
+                        folder.toString(),
+                        "-ignore_readdir_race",
+                        "-type",
+                        "f",
+                        "-exec",
+                        "dd",
+                        "if={}",
+                        "iflag=nocache",
+                        "count=0",
+                        "status=none",
+                        ";"))
+                .awaitSuccess("find", TIMEOUT);
+    }
+}
