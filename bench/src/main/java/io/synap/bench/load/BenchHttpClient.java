@@ -10,6 +10,8 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -55,6 +57,18 @@ public final class BenchHttpClient {
 
     public JsonNode put(String path, String content) throws IOException {
         return send("PUT", path, content);
+    }
+
+    /** Streams a file as the body of a POST. */
+    public JsonNode upload(String path, Path file) throws IOException {
+        HttpURLConnection connection = connect(path);
+        connection.setDoOutput(true);
+        connection.setRequestProperty("Content-Type", "text/plain");
+        connection.setFixedLengthStreamingMode(Files.size(file));
+        Files.copy(file, connection.getOutputStream());
+        try (InputStream body = body(connection)) {
+            return JSON.readTree(body);
+        }
     }
 
     /** While the server answers 429, the request is repeated, as a shipper of logs does. */

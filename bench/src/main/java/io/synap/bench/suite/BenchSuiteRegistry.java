@@ -50,6 +50,7 @@ import io.synap.bench.row.KeyMemoryBenchmark;
 import io.synap.bench.row.KeyspaceGrowthBenchmark;
 import io.synap.bench.row.KvStoresBenchmark;
 import io.synap.bench.row.KvStoresBenchmark.Store;
+import io.synap.bench.row.LargeUploadBenchmark;
 import io.synap.bench.row.LatencyBenchmark;
 import io.synap.bench.row.LeaderKillBenchmark;
 import io.synap.bench.row.LiveTailBenchmark;
@@ -450,6 +451,7 @@ public final class BenchSuiteRegistry {
         plan.add("lines", ApiBenchmarkContext.row(LogVolumeBenchmark::measure))
                 .add("tail", ApiBenchmarkContext.row(LiveTailBenchmark::measure))
                 .add("files", ApiBenchmarkContext.row(ApiBenchmarkScripts::files))
+                .add("upload", ApiBenchmarkContext.row(LargeUploadBenchmark::settings, LargeUploadBenchmark::measure))
                 .add("mine", new PatternMiningBenchmark())
                 .add("requests", ApiBenchmarkContext.row(ApiBenchmarkScripts::requests))
                 .add("jobs", ApiBenchmarkContext.row(ApiBenchmarkScripts::jobs));
