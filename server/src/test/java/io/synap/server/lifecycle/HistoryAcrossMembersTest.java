@@ -25,7 +25,8 @@ class HistoryAcrossMembersTest {
                 InProcessServerFixture other = cluster.addGroupWith("orders/1")) {
             String follower = cluster.followers().getFirst();
             JsonWebSocketClient requests = cluster.socket(follower, "/ws");
-            succeeded(requests.ask("topic.create", "{'topic':'orders','num_partitions':2,'retention':{'memory_bytes':1}}"));
+            succeeded(requests.ask(
+                    "topic.create", "{'topic':'orders','num_partitions':2,'retention':{'memory_bytes':1}}"));
             DataNode remote = TestServer.node(other.server());
             fill(cluster.member(cluster.leader()), "orders/0");
             fill(other, "orders/1");
@@ -51,7 +52,8 @@ class HistoryAcrossMembersTest {
                 JsonNode event = requests.ask("stream.get", "{'room':'" + room + "','offset':5}");
                 assertThat(event.at("/payload/data").asText()).isEqualTo(value(5));
             }
-            assertThat((List<?>) cluster.member(follower).redis("XRANGE", "orders/0", "-", "+")).hasSize(EVENTS);
+            assertThat((List<?>) cluster.member(follower).redis("XRANGE", "orders/0", "-", "+"))
+                    .hasSize(EVENTS);
         }
     }
 

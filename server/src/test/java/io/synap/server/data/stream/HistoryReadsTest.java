@@ -5,35 +5,21 @@ import static io.synap.server.data.stream.UncachedHistoryServer.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.client.ClientOptions;
-import io.synap.client.SynapClient;
-import io.synap.client.transport.Caller;
-import io.synap.client.wire.Arguments;
-import io.synap.client.wire.Value;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
-import io.synap.server.cluster.sharding.ShardGroupCluster;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.process.RespClient;
-import io.synap.server.process.RespClient.ErrorReply;
 import io.synap.server.transport.mcp.McpClient;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -197,7 +183,8 @@ class HistoryReadsTest extends SealedRoomFixture {
         RespClient consumer = server.connect();
         readers.add(inBackground(() -> {
             for (int offset = 0; offset < total; positions.set(positions.length() - 1, offset)) {
-                List<?> rooms = list(consumer.call("XREADGROUP GROUP g c COUNT 50 BLOCK 0 NOACK STREAMS r >".split(" ", -1)));
+                List<?> rooms =
+                        list(consumer.call("XREADGROUP GROUP g c COUNT 50 BLOCK 0 NOACK STREAMS r >".split(" ", -1)));
                 List<?> events = (List<?>) ((List<?>) rooms.getFirst()).getLast();
                 assertThat(events).isEqualTo(entries(offset, offset + events.size()));
                 offset += events.size();

@@ -1,5 +1,6 @@
 package io.synap.logs.query.index;
 
+import io.synap.client.error.SynapClientException;
 import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
@@ -13,6 +14,7 @@ import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,6 +44,8 @@ final class ProjectLogIndexer {
     /** Then other projects have their turn. */
     static final Duration TURN = Duration.ofMillis(100);
 
+    private static final Duration RETRY_PAUSE = Duration.ofMinutes(1);
+
     /** So many events of the day before are indexed in their order, so that midnight leaves no gap. */
     private static final int LATE_EVENTS_MAX = 64;
 
@@ -57,6 +61,7 @@ final class ProjectLogIndexer {
     private Optional<Long> backfillDay = Optional.empty();
 
     private long turnNanos;
+    private long retryNanos = System.nanoTime();
 
     ProjectLogIndexer(LogProjectStore store, String project, LogIndexCatalog catalog) {
         this.store = store;
@@ -67,7 +72,7 @@ final class ProjectLogIndexer {
     }
 
     boolean hasWork(RoomInfo room) {
-        return priority(room) == URGENT || backfillDay.isPresent();
+        return !room.equals(done) || (mayReadHistory() && (purges.hasWork() || backfillDay.isPresent()));
     }
 
     /** Backfills go by their day, so that all projects share one writer. */
@@ -87,17 +92,19 @@ final class ProjectLogIndexer {
         RoomState state = RoomState.of(room);
         dropExpired(state, adds);
         truncateToCommonPrefix(state);
-        purges.step(state);
+        readHistory(() -> purges.step(state));
         turnNanos = System.nanoTime();
         if (adds && coverage().tail(room) > 0) {
             add(startOfTail(room, state.first()), room.nextOffset());
         }
         done = coverage().tail(room) == 0 ? room : null;
-        survey(state.first());
-        Optional<SurveyedDay> day = nextBackfill(state.first());
-        if (adds && backfills && day.isPresent() && hasTime()) {
-            add(day.get().range().first(), day.get().range().next());
-        }
+        readHistory(() -> {
+            survey(state.first());
+            Optional<SurveyedDay> day = nextBackfill(state.first());
+            if (adds && backfills && day.isPresent() && hasTime()) {
+                add(day.get().range().first(), day.get().range().next());
+            }
+        });
         if (coverage().gaps(state.first()).isEmpty()) {
             catalog.put(project, coverage().withSurveyed(List.of()));
             backfillDay = Optional.empty();
@@ -105,6 +112,30 @@ final class ProjectLogIndexer {
             backfillDay = nextBackfill(state.first()).map(SurveyedDay::day).or(() -> Optional.of(URGENT));
         }
         return room;
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    /** A history file that cannot be read must not stop the indexing of new records, nor that of other projects. */
+    private void readHistory(Work work) throws IOException {
+        try {
+            if (mayReadHistory()) {
+                work.run();
+            }
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.HISTORY_UNREADABLE) && !failed.is(ErrorCode.HISTORY_UNAVAILABLE)) {
+                throw failed;
+            }
+            LOG.warn(
+                    "the search index cannot read earlier records of the project {}: {}", project, failed.getMessage());
+            retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
+        }
+    }
+
+    private boolean mayReadHistory() {
+        return System.nanoTime() - retryNanos >= 0;
     }
 
     private ProjectCoverage coverage() {
