@@ -112,15 +112,15 @@ public final class LogVolumeBenchmark {
         return run.api().get(project + "/streaming/stats").at(pointer).asLong();
     }
 
-    /** A snapshot has all that is kept. The log of operations is left out, because its segments have a fixed size. */
+    /** A snapshot and the sealed records are all that is kept. The log of operations is left out, because its segments have a fixed size. */
     private void sizes() throws IOException {
         BenchRespClient.run(run.server().port(), "SAVE");
         double index = run.server().metric("synap_logs_index_bytes");
-        double disk = index + newestSnapshotBytes();
+        double disk = index + newestSnapshotBytes() + stat("/records/sealed_bytes");
         run.add("logs.size.text", "raw line size", "bytes", (double) textBytes / lines);
-        run.add("logs.size.records", "memory per line", "bytes", (double) stat("/records/bytes") / lines);
+        run.add("logs.size.records", "record size per line", "bytes", (double) stat("/records/bytes") / lines);
         run.add("logs.size.index", "index size per line", "bytes", index / lines);
-        run.add("logs.size.disk", "on disk: snapshot and index", "bytes", disk / lines);
+        run.add("logs.size.disk", "on disk: snapshot, history and index", "bytes", disk / lines);
     }
 
     private long newestSnapshotBytes() throws IOException {
