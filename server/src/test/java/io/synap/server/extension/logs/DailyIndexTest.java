@@ -147,6 +147,8 @@ class DailyIndexTest {
     void answersDoNotDependOnTheDaysOfIngestion() throws IOException {
         SearchFixture manyDays = start("0");
         try (var _ = manyDays.server()) {
+            SearchFixture neighbour = SearchFixture.ofNewProject(manyDays.server());
+            neighbour.upload("order 1 paid in full");
             fill(manyDays);
             assertThat(namesIn(index())).isEqualTo(partitions(0, DAYS));
             compare(manyDays);
@@ -177,6 +179,10 @@ class DailyIndexTest {
                 each.await((2L * DAYS - 8) * LINES);
             }
             compare(manyDays);
+            // The first day stays as long as another project has records in it.
+            Eventually.untilAskingRarely(() -> namesIn(index()).size() == DAYS - 1);
+            assertThat(neighbour.find("paid")).containsExactly("order 1 paid in full");
+            manyDays.server().delete(neighbour.path("?hard=true")).ok();
             Eventually.untilAskingRarely(() -> namesIn(index()).equals(partitions(2, DAYS)));
             aFullPartitionRollsOver(manyDays, (2L * DAYS - 8) * LINES);
         }
@@ -196,7 +202,6 @@ class DailyIndexTest {
             assertThat(isPartial(paused, 4)).isTrue();
             assertThat(paused.ask("/search").ok().at("/metadata/partial").asBoolean())
                     .isTrue();
-            // Those of that day, and those with the times of all days.
             assertThat(mappedPartitions()).doesNotContainAnyElementsOf(partitions(0, 2));
             assertThat(answers(paused, 10, 11, "*")).isEqualTo(answers(oneDay, 10, 11, "*"));
         }

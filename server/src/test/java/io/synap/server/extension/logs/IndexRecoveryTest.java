@@ -3,6 +3,8 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.Trim;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
@@ -16,6 +18,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +117,34 @@ class IndexRecoveryTest {
             project.await(2);
             assertThat(project.find("lost")).isEmpty();
             assertThat(project.find("kept OR instead")).containsExactly("instead", "kept");
+            assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void onlyExpiredRecordsThatComeBackAreIndexedAgain() throws IOException {
+        String id;
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = SearchFixture.ofNewProject(server);
+            id = project.project();
+            project.upload("expired");
+            project.upload("kept");
+        }
+        copy(folder.resolve("data"), folder.resolve("backup"));
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
+            project.await(2);
+            RoomHandle records = server.store().rooms(id).records();
+            var _ = records.trim(new Trim.BeforeOffset(records.info().firstOffset() + 1));
+            project.upload("lost");
+            project.await(2);
+        }
+        Files.move(index("data"), index("backup"));
+        try (LogServerFixture server = start("backup", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
+            project.await(2);
+            assertThat(project.find("*")).containsExactly("kept", "expired");
             assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
         }
     }

@@ -61,7 +61,7 @@ final class LogIndexCatalog implements Closeable {
     private boolean isNew = true;
     private String loss = "";
 
-    /** Reads the commits, and deletes what cannot be used. Only the newest partition is verified before its first use. */
+    /** Reads the commits, and deletes what cannot be used. It verifies only the newest partition. */
     LogIndexCatalog(Path folder, long heapBytes, int documentsMax) throws IOException {
         this.folder = folder;
         this.bufferMegabytes = Math.min(BUFFER_MEGABYTES, heapBytes / 8.0 / (1 << 20));
@@ -272,6 +272,16 @@ final class LogIndexCatalog implements Closeable {
                 if (each.isSuspect()) {
                     each.verify();
                 }
+            }
+        }
+    }
+
+    /** Verifies the newest partition that is not verified yet, so that no search has to. */
+    void verifyNext() throws IOException {
+        for (LogIndexPartition each : partitions.descendingKeySet()) {
+            if (!each.isVerified()) {
+                each.verifyOnce();
+                return;
             }
         }
     }

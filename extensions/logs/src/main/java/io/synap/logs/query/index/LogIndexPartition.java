@@ -15,6 +15,7 @@ import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.index.LeafReaderContext;
 import org.apache.lucene.store.Directory;
 import org.apache.lucene.store.FSDirectory;
+import org.apache.lucene.store.NIOFSDirectory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,21 +86,25 @@ final class LogIndexPartition {
         }
         if (reader == null) {
             verifyOnce();
-            reader = openCommit();
+            reader = openCommit(true);
         }
         reader.incRef();
         return reader;
     }
 
-    private DirectoryReader openCommit() throws IOException {
+    private DirectoryReader openCommit(boolean maps) throws IOException {
         // Lucene would create the folder.
         if (!Files.isDirectory(folder)) {
             throw new NoSuchFileException(folder.toString());
         }
-        Directory directory = FSDirectory.open(folder);
+        Directory directory = maps ? FSDirectory.open(folder) : new NIOFSDirectory(folder);
         DirectoryReader opened = DirectoryReader.open(directory);
         opened.getReaderCacheHelper().addClosedListener(_ -> directory.close());
         return opened;
+    }
+
+    synchronized boolean isVerified() {
+        return isVerified;
     }
 
     /** Checks the checksums of all files, unless this process has done so. */
@@ -112,8 +117,8 @@ final class LogIndexPartition {
     /** Checks the checksums of all files that searches use. */
     synchronized void verify() throws DamagedIndexException {
         isSuspect = false;
-        // A reader of its own unmaps the pages that it has touched.
-        try (DirectoryReader own = isPinned ? null : openCommit()) {
+        // Mapped files would become resident memory.
+        try (DirectoryReader own = isPinned ? null : openCommit(false)) {
             checkIntegrity(own);
             checkIntegrity(reader);
         } catch (IOException | RuntimeException | InternalError unreadable) {

@@ -193,6 +193,7 @@ final class LogIndexer implements AutoCloseable {
                 batches += files.of(each.getKey()).behind(each.getValue());
             }
             if (!recovers && isOver(unfinishedNanos, SWEEP_PAUSE)) {
+                files.verifyNext();
                 files.closeIdleWriters(store.nowMillis() / ProjectLogIndexer.DAY_MILLIS);
             }
             store.counters().indexBytes.set(files.bytes());

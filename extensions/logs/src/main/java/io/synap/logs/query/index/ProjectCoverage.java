@@ -31,9 +31,10 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                     room.epoch(), first, EpochSequenceNumbers.count(first, room.nextOffset()) - room.length());
         }
 
-        /** A restore can bring back events that the retention or a purge has removed. */
+        /** False if a crash or a restore can have brought back purged events. Expired ones that return are a gap. */
         boolean canBecome(RoomState later) {
-            return epoch == later.epoch && (later.first > first || (later.first == first && later.holes >= holes));
+            return epoch == later.epoch
+                    && (holes == 0 || later.first > first || (later.first == first && later.holes >= holes));
         }
     }
 

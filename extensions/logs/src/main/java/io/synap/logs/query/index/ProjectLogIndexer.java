@@ -156,13 +156,14 @@ final class ProjectLogIndexer {
                 catalog.commit();
             }
         }
+        long first = Math.max(room.first(), coverage().room().first());
         for (Slice each : coverage().slices()) {
             BatchRange range = each.range();
-            if (range.next() <= room.first()) {
+            if (range.next() <= first) {
                 catalog.remove(project, each.partition(), erases);
-            } else if (range.first() < room.first() && catalog.hasWriter(each.partition())) {
-                catalog.writer(each.partition()).delete(project, 0, room.first());
-                catalog.put(project, each.with(each.checkpoint().withOffsets(room.first(), range.next())));
+            } else if (range.first() < first && (first > room.first() || catalog.hasWriter(each.partition()))) {
+                catalog.writer(each.partition()).delete(project, 0, first);
+                catalog.put(project, each.with(each.checkpoint().withOffsets(first, range.next())));
             }
         }
     }
