@@ -10,11 +10,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 /** The row {@code upload}: a log of four times the server's memory is uploaded and analysed. Confined to the measuring thread. */
 public final class LargeUploadBenchmark {
     private static final int FILE_BYTES = 1_000_000_000;
     private static final Duration LOG_SPAN = Duration.ofDays(3);
+    private static final Duration ANALYSIS_TIMEOUT = Duration.ofMinutes(15);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private LargeUploadBenchmark() {}
 
@@ -79,14 +83,16 @@ public final class LargeUploadBenchmark {
                 .path("id")
                 .asText();
         String path = project + "/analyses/" + id;
-        run.await("percent of the analysis", 100, () -> {
-            JsonNode analysis = run.api().get(path);
-            require(!analysis.path("status").asText().equals("failed"), "the analysis has failed: " + analysis);
-            return analysis.has("result") && analysis.path("status").asText().equals("completed")
-                    ? 100
-                    : Math.min(99, analysis.path("progress").asLong());
-        });
-        return run.api().get(path).path("records").asLong();
+        // Its progress can stand still for minutes, while it compares what it has read.
+        long start = System.nanoTime();
+        JsonNode analysis = run.api().get(path);
+        while (List.of("queued", "running").contains(analysis.path("status").asText())) {
+            require(System.nanoTime() - start < ANALYSIS_TIMEOUT.toNanos(), "the analysis has not ended: " + analysis);
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            analysis = run.api().get(path);
+        }
+        require(analysis.path("status").asText().equals("completed"), "the analysis has failed: " + analysis);
+        return analysis.path("records").asLong();
     }
 
     private static long gzipBytes(ApiBenchmarkContext run, Path log) throws IOException, InterruptedException {

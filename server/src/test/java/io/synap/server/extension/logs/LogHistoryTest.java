@@ -150,7 +150,14 @@ class LogHistoryTest {
                     .toList();
 
             assertThat(statuses.getFirst()).isLessThan(300);
-            assertThat(statuses.getLast()).as("%s, with %s", statuses, projects.stream().map(id -> stored(server, PROJECTS + "/" + id)).toList()).isEqualTo(507);
+            assertThat(statuses.getLast())
+                    .as(
+                            "%s, with %s",
+                            statuses,
+                            projects.stream()
+                                    .map(id -> stored(server, PROJECTS + "/" + id))
+                                    .toList())
+                    .isEqualTo(507);
         }
     }
 
