@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,7 +45,7 @@ class LogHistoryTest {
                 .toArray(String[]::new));
     }
 
-    /** A line takes about 2 KB as a record. */
+    /** A batch has 15 lines, and counts 64 KB in its room. */
     private static String upload(LogServerFixture server, String project, int lines) {
         JsonNode file = server.post(project + "/files?wait=true", LogsBudgetTest.lines(lines))
                 .ok();
@@ -76,6 +77,7 @@ class LogHistoryTest {
     }
 
     @Test
+    @Tag("ci")
     void aLogAboveTheMemoryBudgetSurvivesARestartAndCanBePurged() {
         String[] budget = {"logs.stored_bytes_max=8mb"};
         String file;
@@ -83,7 +85,7 @@ class LogHistoryTest {
             JsonNode project = server.post(PROJECTS, "{\"id\":\"shop\"}").ok();
             assertThat(project.path("memory_bytes").asLong()).isEqualTo(1 << 20);
             assertThat(project.path("retention_bytes").asLong()).isZero();
-            file = upload(server, SHOP, 3000);
+            file = upload(server, SHOP, 1500);
             upload(server, SHOP, 10);
             Eventually.until(() -> stored(server, SHOP).path("sealed_bytes").asLong() > 2 << 20);
         }
@@ -95,8 +97,8 @@ class LogHistoryTest {
                                     .ok()
                                     .path("records")
                                     .asLong()
-                            == 3000);
-            assertThat(exportedRecords(server)).isEqualTo(3010);
+                            == 1500);
+            assertThat(exportedRecords(server)).isEqualTo(1510);
 
             server.delete(SHOP + "/files/" + file + "?hard=true").ok();
             Eventually.untilAskingRarely(
@@ -145,19 +147,12 @@ class LogHistoryTest {
                     Stream.generate(server::newProject).limit(16).toList();
 
             List<Integer> statuses = projects.stream()
-                    .map(id -> server.post(PROJECTS + "/" + id + "/files?wait=true", LogsBudgetTest.lines(90))
+                    .map(id -> server.post(PROJECTS + "/" + id + "/files?wait=true", LogsBudgetTest.lines(45))
                             .status())
                     .toList();
 
             assertThat(statuses.getFirst()).isLessThan(300);
-            assertThat(statuses.getLast())
-                    .as(
-                            "%s, with %s",
-                            statuses,
-                            projects.stream()
-                                    .map(id -> stored(server, PROJECTS + "/" + id))
-                                    .toList())
-                    .isEqualTo(507);
+            assertThat(statuses.getLast()).isEqualTo(507);
         }
     }
 
