@@ -3,6 +3,8 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.room.Trim;
+import io.synap.extension.storage.RoomHandle;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.SteppedClock;
@@ -16,6 +18,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +45,12 @@ class IndexRecoveryTest {
         }
     }
 
+    private static List<Path> partitionsOf(Path index) throws IOException {
+        try (Stream<Path> files = Files.list(index)) {
+            return files.toList();
+        }
+    }
+
     private static void copy(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         for (Path file : filesOf(from)) {
@@ -51,7 +60,13 @@ class IndexRecoveryTest {
 
     /** Overwrites all but the ends of each segment. */
     private static void damage(Path index) throws IOException {
-        for (Path file : filesOf(index)) {
+        for (Path partition : partitionsOf(index)) {
+            damageSegments(partition);
+        }
+    }
+
+    private static void damageSegments(Path partition) throws IOException {
+        for (Path file : filesOf(partition)) {
             if (file.toString().endsWith(".cfs")) {
                 try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
                     byte[] noise = new byte[(int) open.length() - 64];
@@ -94,12 +109,42 @@ class IndexRecoveryTest {
                     () -> server.store().counters().indexBehindSeconds.get() > 0);
         }
         Files.move(index("backup"), folder.resolve("unused"));
-        copy(index("data"), index("backup"));
+        for (Path partition : partitionsOf(index("data"))) {
+            copy(partition, index("backup").resolve(partition.getFileName()));
+        }
         try (LogServerFixture server = start("backup", "0")) {
             SearchFixture project = new SearchFixture(server, id);
             project.await(2);
             assertThat(project.find("lost")).isEmpty();
             assertThat(project.find("kept OR instead")).containsExactly("instead", "kept");
+            assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void onlyExpiredRecordsThatComeBackAreIndexedAgain() throws IOException {
+        String id;
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = SearchFixture.ofNewProject(server);
+            id = project.project();
+            project.upload("expired");
+            project.upload("kept");
+        }
+        copy(folder.resolve("data"), folder.resolve("backup"));
+        try (LogServerFixture server = start("data", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
+            project.await(2);
+            RoomHandle records = server.store().rooms(id).records();
+            var _ = records.trim(new Trim.BeforeOffset(records.info().firstOffset() + 1));
+            project.upload("lost");
+            project.await(2);
+        }
+        Files.move(index("data"), index("backup"));
+        try (LogServerFixture server = start("backup", "0")) {
+            SearchFixture project = new SearchFixture(server, id);
+            project.await(2);
+            assertThat(project.find("*")).containsExactly("kept", "expired");
             assertThat(server.store().counters().indexed.sum()).isEqualTo(1);
         }
     }
