@@ -9,6 +9,7 @@ import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.PullSubscribeOptions;
 import io.nats.client.PushSubscribeOptions;
+import io.nats.client.impl.ErrorListenerLoggerImpl;
 import io.nats.client.api.AckPolicy;
 import io.nats.client.api.ConsumerConfiguration;
 import io.nats.client.api.PublishAck;
@@ -163,6 +164,13 @@ public enum JetStreamClient implements BrokerBenchClient {
         return Nats.connect(new Options.Builder()
                 .server("nats://127.0.0.1:" + port)
                 .noReconnect()
+                .errorListener(new ErrorListenerLoggerImpl() {
+                    @Override
+                    public void flowControlProcessed(
+                            Connection connection, JetStreamSubscription subscription, String id, FlowControlSource source) {
+                        // That is no error, and it happens every few megabytes.
+                    }
+                })
                 .build());
     }
 
