@@ -12,7 +12,12 @@
     { title: 'Room', text: ({ room }) => room, cell: named, sort: ({ room }) => room },
     figure('Events', 8, ({ length }) => length),
     figure('Size', 7, (room) => room.bytes, bytes),
-    figure('On disk', 7, (room) => room.sealed_bytes ?? 0, (sealed) => (sealed ? bytes(sealed) : '')),
+    figure(
+      'On disk',
+      7,
+      (room) => room.sealed_bytes ?? 0,
+      (sealed) => (sealed ? bytes(sealed) : ''),
+    ),
     {
       title: 'Oldest event',
       text: (room) => time(room.oldest_event_at),

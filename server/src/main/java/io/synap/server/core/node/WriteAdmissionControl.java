@@ -324,8 +324,8 @@ final class WriteAdmissionControl {
         return OperationType.isOfKeys(EncodedOperation.type(operation));
     }
 
-    private static long need(long operation) {
-        return switch (EncodedOperation.type(operation)) {
+    private static boolean needsNoMemory(byte type) {
+        return switch (type) {
             case OperationType.DELETE,
                     OperationType.EXPIRE,
                     OperationType.FLUSH,
@@ -373,7 +373,14 @@ final class WriteAdmissionControl {
                     OperationType.TOPIC_RESUME_SESSIONS,
                     // Records have their own limit, and an administrator must always be able to withdraw a permission.
                     OperationType.RECORD_PUT,
-                    OperationType.RECORD_REMOVE -> 0;
+                    OperationType.RECORD_REMOVE -> true;
+            default -> false;
+        };
+    }
+
+    private static long need(long operation) {
+        byte type = EncodedOperation.type(operation);
+        return switch (type) {
             case OperationType.ROOM_CONFIGURE, OperationType.ROOM_APPEND, OperationType.SHARED_CREATE ->
                 base(operation) + ROOM_OVERHEAD_BYTES;
             // Two trees, whose pages are not full, have a slot for each item.
@@ -383,7 +390,7 @@ final class WriteAdmissionControl {
             case OperationType.QUEUE_PUBLISH ->
                 EncodedOperation.valueLength(operation)
                         + (long) QueueOperationCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
-            default -> base(operation);
+            default -> needsNoMemory(type) ? 0 : base(operation);
         };
     }
 
