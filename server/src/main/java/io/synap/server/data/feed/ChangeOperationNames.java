@@ -99,6 +99,8 @@ final class ChangeOperationNames {
         names[OperationType.ROOM_LOAD] = "arrived";
         names[OperationType.ROOM_LOAD_PART] = "arrived";
         names[OperationType.ROOM_LEFT] = "deleted";
+        names[OperationType.ROOM_SEAL] = "sealed";
+        names[OperationType.ROOM_RESEAL] = "resealed";
         names[OperationType.SWAP_DATABASES] = "swapped";
     }
 
