@@ -29,7 +29,7 @@ public final class SealedRoom {
     /** So many events make a file. */
     public static final int EVENTS_PER_RUN = 3;
 
-    private static final int RANDOM_BYTES = 75_000;
+    private static final int RANDOM_BYTES = 67_500;
     private static final Pattern FILES = Pattern.compile("sealed_files:(\\d+)");
 
     private final String name;
