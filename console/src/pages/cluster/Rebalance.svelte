@@ -40,7 +40,12 @@
     {#await plan then shown}
       <p>Shards to move: {shown?.pending}. {shown?.obstacles.join('. ')}</p>
       {#each shown?.groups ?? [] as each (each.group)}
-        <p>Group {each.group}: from {size(each.bytes, each.disk_bytes)} to {size(each.planned_bytes, each.planned_disk_bytes)}.</p>
+        <p>
+          Group {each.group}: from {size(each.bytes, each.disk_bytes)} to {size(
+            each.planned_bytes,
+            each.planned_disk_bytes,
+          )}.
+        </p>
       {/each}
     {:catch error}
       <p>{message(error)}</p>

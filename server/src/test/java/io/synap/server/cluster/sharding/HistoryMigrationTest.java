@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -67,8 +68,12 @@ class HistoryMigrationTest {
         assertThat(appended).containsEntry(ROOM, 5 * RUN_EVENTS);
         assertReads(2, ROOM, 20);
         assertThat(receive(2).toString()).contains(value(21));
-        assertThat(groups.json(2, "GET", GROUP + "/dead-letters/0", "").toString())
-                .contains(value(0));
+        var _ = groups.json(2, "POST", GROUP + "/dead-letters/redrive", "{'offsets':[0]}");
+        assertThat(Stream.generate(() -> receive(2).toString())
+                        .limit(5 * RUN_EVENTS)
+                        .anyMatch(each -> each.contains(value(0))))
+                .as("the dead letter is delivered again")
+                .isTrue();
         awaitNoFiles(1);
     }
 
