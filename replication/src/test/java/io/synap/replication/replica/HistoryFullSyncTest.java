@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The transfer of history files. The test adds runs to the primary's store itself, so nothing refers to them on the replica. */
@@ -230,6 +231,7 @@ class HistoryFullSyncTest {
     }
 
     @Test
+    @Tag("nightly")
     void aPowerCutAtAnyWriteLeavesTheEarlierDataOrACopyWithAllFiles() throws IOException {
         boolean interrupted = true;
         for (int writes = 0; interrupted; writes++) {
