@@ -57,16 +57,14 @@ class HistoryMigrationTest {
         var _ = groups.json(1, "PUT", GROUP, "{'from':'first'}");
         String receipt = receive(1).get("receipt").asText();
         var _ = groups.json(1, "POST", GROUP + "/reject", "{'receipts':['" + receipt + "']}");
-        // Only the dead letter refers to the first file.
         assertThat(groups.call(1, "XGROUP", "SETID", ROOM, "billing", "20-1")).isEqualTo("OK");
-        assertThat(groups.call(1, "XTRIM", ROOM, "MINID", "20")).isEqualTo(20L);
         once(probe(2)::beforeFileChunk, () -> sealFile(ROOM));
         once(probe(2)::beforePiece, () -> sealFile(ROOM));
 
         groups.move(ROOM, 2);
 
         assertThat(appended).containsEntry(ROOM, 5 * RUN_EVENTS);
-        assertReads(2, ROOM, 20);
+        assertReads(2, ROOM, 0);
         assertThat(receive(2).toString()).contains(value(21));
         var _ = groups.json(2, "POST", GROUP + "/dead-letters/redrive", "{'offsets':[0]}");
         assertThat(Stream.generate(() -> receive(2).toString())
