@@ -120,7 +120,7 @@ class ClusterSealedEventsTest {
         start();
         try (RespClient client = members.connect(leader, 0)) {
             followers().forEach(member -> members.get(member).kill());
-            for (int i = 0; i < 2 * SealedRoom.EVENTS_PER_RUN; i++) {
+            for (int i = 0; i < SealedRoom.EVENTS_PER_RUN; i++) {
                 client.send("XADD", "room", (room.next() + i) + "-0", "v", SealedRoom.value(-i));
             }
             client.flush();
@@ -136,6 +136,7 @@ class ClusterSealedEventsTest {
         for (int member = 0; member < ClusterProcesses.COUNT; member++) {
             room.assertServedBy(own(member));
         }
+        assertThat(members.get(leader).log()).doesNotContain(REPAIRED);
     }
 
     @Test

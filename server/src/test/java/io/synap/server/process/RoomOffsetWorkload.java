@@ -17,7 +17,6 @@ final class RoomOffsetWorkload implements ClusterWorkload {
     static final String FIRST = "\"e1\"";
 
     private static final int PAGE = 100;
-    private static final String PADDING = ".".repeat(2_000);
 
     private final boolean seals;
     private final String room;
@@ -53,7 +52,10 @@ final class RoomOffsetWorkload implements ClusterWorkload {
     }
 
     boolean publish(RespClient leader) throws IOException {
-        String event = "\"e" + events.incrementAndGet() + (seals ? PADDING : "") + '"';
+        int number = events.incrementAndGet();
+        // The first events are larger, so that a short round on a slow machine seals too.
+        int padding = number <= PAGE ? 30_000 : 1_000;
+        String event = "\"e" + number + ".".repeat(seals ? padding : 0) + '"';
         if (leader.call("SPUBLISH", room, "e", event) instanceof Long offset) {
             see(offset, event);
             return true;
