@@ -118,7 +118,6 @@ class DailyIndexTest {
 
     /** Two uploads a day. On every third day the second one has times of all days; many times are equal. */
     private void fill(SearchFixture manyDays) {
-        System.out.println("seed " + SEED);
         for (SearchFixture each : List.of(oneDay, manyDays)) {
             each.server().store().save(each.server().store().newProject(project));
         }

@@ -1,4 +1,4 @@
-package io.synap.bench.row;
+package io.synap.bench.history;
 
 import io.synap.bench.broker.BenchConsumer;
 import io.synap.bench.broker.BrokerDestination;
@@ -194,7 +194,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         try {
             reader.skip();
         } catch (MeasurementException refused) {
-            if (String.valueOf(refused.getMessage()).contains("TRYAGAIN")) {
+            if (String.valueOf(refused.getMessage()).contains("HISTORYUNAVAILABLE")) {
                 return;
             }
             throw refused;
