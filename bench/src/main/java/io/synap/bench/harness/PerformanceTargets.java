@@ -53,6 +53,8 @@ final class PerformanceTargets {
             ratio("history.read.warm.nats-jetstream.throughput", 2),
             own("history.get.paced.stretch", 1.2),
             own("history.get.hung.stretch", 1.2),
+            own("logs.upload.records", 1.2),
+            own("logs.upload.disk", 0.65),
             ratio("pubsub.resp-1.redis.throughput", 1.0),
             ratio("pubsub.resp-1.redis.cpu", 1.0),
             ratio("pubsub.resp-10.redis.throughput", 1.0),

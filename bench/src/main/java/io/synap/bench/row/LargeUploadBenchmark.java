@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.LogLineGenerator;
 import io.synap.bench.system.CpuStopwatch;
+import io.synap.bench.system.ProcFsReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ public final class LargeUploadBenchmark {
                 "logs.upload.resident",
                 "peak resident memory",
                 "MiB",
-                run.server().residentKibMax() / 1024.0);
+                ProcFsReader.residentKibMax(run.server().pid()) / 1024.0);
     }
 
     /** Returns the number of records in the result. */

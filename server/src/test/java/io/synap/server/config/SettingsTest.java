@@ -436,6 +436,8 @@ class SettingsTest {
         others.put("logs.redaction_patterns", "{customer: 'C-[0-9]+'}");
         others.put("logs.retention_days", "0");
         others.put("logs.retention_bytes", "1gb");
+        others.put("logs.history_memory_bytes", "0");
+        others.put("logs.history_bytes_max", "20gb");
         others.put("logs.backlog_bytes_max", "1mb");
         others.put("logs.index_free_bytes_min", "1gb");
         others.put("logs.search_timeout_millis", "100");

@@ -240,8 +240,8 @@ public class LogsBudgetTest {
     @Test
     @Tag("ci")
     void evictionsAndTheCeilingSurviveAFailover(@TempDir Path data) throws IOException {
-        List<LogServerFixture> members =
-                new ArrayList<>(LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb"));
+        List<LogServerFixture> members = new ArrayList<>(
+                LogServerFixture.cluster(data, 3, "logs.project_bytes_max=1mb", "logs.history_memory_bytes=0"));
         try {
             LogServerFixture first = leader(members);
             String project = first.newProject();
