@@ -92,7 +92,7 @@ final class SealedFieldReader {
 
         /** Adds a sealed event; returns its position, or -1 if its fields are not in the cache. */
         long add(long sealed, RunStore store) {
-            int flags = StoredStreamEvent.flags(sealed) & ~StoredStreamEvent.SEALED;
+            int flags = (StoredStreamEvent.flags(sealed) & ~StoredStreamEvent.SEALED) | StoredStreamEvent.LOADED;
             boolean large = (flags & StoredStreamEvent.LARGE) != 0;
             int head = StoredStreamEvent.headLength(flags);
             int length = head + (large ? Long.BYTES : SealedEventReference.length(sealed));

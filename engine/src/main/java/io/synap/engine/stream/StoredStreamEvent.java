@@ -44,6 +44,8 @@ public final class StoredStreamEvent {
     static final int KEYED = 1 << 4;
     /** Its fields are in a run. LARGE then only says how its size is counted. */
     static final int SEALED = 1 << 5;
+    /** It is a copy of a sealed event with its fields, and no part of the state. */
+    static final int LOADED = 1 << 6;
 
     static final int FIELDS_COUNTED_MAX = 254;
 
@@ -103,6 +105,11 @@ public final class StoredStreamEvent {
     /** Whether it is an outline: reading its fields or their number throws an {@link IllegalStateException}. */
     public static boolean isSealed(long event) {
         return has(event, SEALED);
+    }
+
+    /** Whether it was loaded from a run for one reader. Retaining its large value then takes memory, which nothing else counts. */
+    public static boolean isLoaded(long event) {
+        return has(event, LOADED);
     }
 
     /** Copies the fields of an event that is not large. */
@@ -219,11 +226,12 @@ public final class StoredStreamEvent {
      * 16  i32  length of the run's content
      * 20  i32  position of the fields in the content
      * 24  i32  their length
-     * 28  i32  the event's index in the run; {@link #ISOLATED} for a dead letter whose run contains only dead letters
+     * 28  i32  the event's index in the run. For a dead letter, {@link #ISOLATED} or any other number, which makes a reseal due
      * </pre>
      */
     static final class SealedEventReference {
         static final int BYTES = 32;
+        /** The dead letter's run contained only dead letters when it was resealed. */
         static final int ISOLATED = -1;
 
         private SealedEventReference() {}
@@ -241,7 +249,7 @@ public final class StoredStreamEvent {
             long at = StoredStreamEvent.body(event);
             RawMemory.putLong(at, run.high());
             RawMemory.putLong(at + 8, run.low());
-            RawMemory.putInt(at + 28, index);
+            setIndex(event, index);
         }
 
         static RunId run(long event) {
@@ -266,6 +274,10 @@ public final class StoredStreamEvent {
             if (StoredStreamEvent.isSealed(event)) {
                 ranges.add(run(event), position(event), length(event));
             }
+        }
+
+        static void setIndex(long event, int index) {
+            RawMemory.putInt(StoredStreamEvent.body(event) + 28, index);
         }
 
         static int index(long event) {

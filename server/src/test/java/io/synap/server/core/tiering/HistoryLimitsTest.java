@@ -45,6 +45,26 @@ class HistoryLimitsTest {
         }
     }
 
+    /** A reply shares a large event that is in memory, but needs a copy of a sealed one. */
+    @Test
+    void largeSealedEventsCountTowardsTheLimitOfAReply() throws IOException {
+        try (HistoryServer server =
+                new HistoryServer(data, "resp.output_buffer_bytes_max=1mb", "resp.output_wait_bytes=512kb")) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1);
+            for (int i = 1; i <= 40; i++) {
+                var _ = server.redis.call("XADD", "r", i + "-1", "v", value(i).repeat(10));
+            }
+            server.awaitMemory("r", MB / 2);
+
+            Object all = server.redis.call("XRANGE", "r", "-", "+");
+
+            assertThat(all instanceof List).as("a reply of 6 MB").isFalse();
+            assertThat(String.valueOf(all)).contains("resp.output_buffer_bytes_max");
+            assertThat(server.redis.call("XRANGE", "r", "2", "2"))
+                    .isEqualTo(List.of(List.of("2-1", List.of("v", value(2).repeat(10)))));
+        }
+    }
+
     @Test
     void scriptsTransactionsAndTopicsAppendBeyondTheShareOfMessages() throws IOException {
         try (HistoryServer server = new HistoryServer(data, "memory.max=16mb", "memory.messages_percent_max=10")) {

@@ -195,15 +195,20 @@ public final class RespStreamEntryWriter {
 
     private void value(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int length = cursor.valueLength();
-        if (length > COPIED_BYTES_MAX) {
+        // A loaded event is copied, so that the limits of replies count it.
+        if (length > COPIED_BYTES_MAX && !StoredStreamEvent.isLoaded(event)) {
             reply.large(retain.apply(event), cursor.valuePosition(), length);
             return;
         }
-        long address = cursor.valueAddress();
-        if (address == 0) {
-            address = scratch.ensure(length, 0);
-            cursor.copyValue(0, length, address);
+        long head = reply.reserve(HEAD_BYTES_MAX);
+        RawMemory.putByte(head, (byte) '$');
+        reply.wrote(RespText.putCrLf(RespText.putLong(head + 1, length)));
+        for (int from = 0; from < length; from += COPIED_BYTES_MAX) {
+            int part = Math.min(COPIED_BYTES_MAX, length - from);
+            long target = reply.reserve(part);
+            cursor.copyValue(from, part, target);
+            reply.wrote(target + part);
         }
-        reply.bulk(address, length);
+        reply.wrote(RespText.putCrLf(reply.reserve(2)));
     }
 }
