@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * {@link RunTable} decides when a file is deleted.
  */
 public final class FileRunStore implements RunStore, AutoCloseable {
-    /** Above this, the leader does not seal, and replay waits. */
+    /** Above this, replay waits. */
     public static final long UNWRITTEN_BYTES_MAX = 64L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileRunStore.class);
@@ -167,7 +167,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         return table.unwrittenBytes();
     }
 
-    /** Whether the leader may seal. */
+    /** Whether recovery may replay the next operation without waiting for the writer. */
     public boolean hasCapacity() {
         return unwrittenBytes() < UNWRITTEN_BYTES_MAX;
     }

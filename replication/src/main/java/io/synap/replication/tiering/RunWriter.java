@@ -144,8 +144,8 @@ final class RunWriter {
                 LOG.info("history files can be written again");
             }
             return true;
-        } catch (IOException e) {
-            IOException failure = folder.named(run.id, e);
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            IOException failure = folder.named(run.id, e instanceof IOException ofDisk ? ofDisk : new IOException(e));
             if (!wasFailing && !table.isClosed()) {
                 LOG.error(
                         "a history file cannot be written; its events stay in memory and in the log: {}",

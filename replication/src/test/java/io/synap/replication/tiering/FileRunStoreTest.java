@@ -126,6 +126,27 @@ class FileRunStoreTest {
     }
 
     @Test
+    void aWriteThatFailsWithoutAnIoExceptionIsAFailedWriteToo() throws IOException {
+        SimulatedFileStore files = new SimulatedFileStore();
+        try (FileRunStore store = stepped(files, 0)) {
+            add(store, RUN);
+            store.retain(RUN, CONTENT.length);
+            files.failSyncs(_ -> {
+                throw new IllegalStateException("no buffer");
+            });
+
+            assertThatThrownBy(() -> store.awaitDurable(store.beginSnapshot(), () -> false))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContainingAll(RUN.toString(), "no buffer");
+            assertThat(store.hasDiskSpace()).isFalse();
+
+            files.failSyncs(_ -> false);
+            var _ = store.step();
+            assertThat(store.isStored(RUN)).isTrue();
+        }
+    }
+
+    @Test
     void loadsShareOneRepairAndOnlyAnIntactFileIsAccepted() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
         try (FileRunStore sender = stepped(new SimulatedFileStore(), 0);
