@@ -249,7 +249,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         }
     }
 
-    @Override
+    /** The runs that the state refers to, with the lengths of their content. Each shard is visited at another time. */
     public Map<RunId, Integer> runs() {
         Map<RunId, Integer> runs = new HashMap<>();
         for (Shard shard : shards) {

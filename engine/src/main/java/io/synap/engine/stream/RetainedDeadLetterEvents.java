@@ -1,6 +1,7 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.tiering.RunId;
 import java.util.ArrayList;
@@ -52,6 +53,18 @@ final class RetainedDeadLetterEvents {
         }
         entry = byOffset.higherEntry(offset);
         return entry == null ? -1 : StoredStreamEvent.offset(entry.getValue().firstEvent());
+    }
+
+    /** The highest offset below this one; -1 if there is none. */
+    private long lower(long offset) {
+        for (StreamEventChunk chunk :
+                byOffset.headMap(offset, false).descendingMap().values()) {
+            int before = chunk.ceiling(offset);
+            if (before > 0) {
+                return StoredStreamEvent.offset(chunk.event(before - 1));
+            }
+        }
+        return -1;
     }
 
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
@@ -107,18 +120,44 @@ final class RetainedDeadLetterEvents {
         return 0;
     }
 
-    /** The consecutive events from an offset on that refer to a run. */
-    List<Long> sealedIn(RunId run, long from) {
+    /** The consecutive events around an offset that refer to a run. */
+    List<Long> sealedIn(RunId run, long around) {
+        long from = around;
+        while (refersTo(run, lower(from))) {
+            from = lower(from);
+        }
         List<Long> events = new ArrayList<>();
-        for (long offset = ceiling(from); offset >= 0; offset = ceiling(offset + 1)) {
-            long event = find(offset);
-            if (!StoredStreamEvent.isSealed(event)
-                    || !SealedEventReference.run(event).equals(run)) {
-                break;
-            }
-            events.add(event);
+        for (long offset = ceiling(from); refersTo(run, offset); offset = ceiling(offset + 1)) {
+            events.add(find(offset));
         }
         return events;
+    }
+
+    /** @param offset of an event, or -1 */
+    private boolean refersTo(RunId run, long offset) {
+        long event = offset < 0 ? 0 : find(offset);
+        return event != 0
+                && StoredStreamEvent.isSealed(event)
+                && SealedEventReference.run(event).equals(run);
+    }
+
+    /** Makes a reseal due if the run of a sealed event outlasts it: for the room's other events, or for other dead letters. */
+    private void scheduleErasure(long offset, RunId id) {
+        ShardRunTable runs = room.space().runs;
+        SealedRun run = ShardRunTable.find(room, offset, id);
+        if (run != null) {
+            chunks.units.beforeChange(run);
+            run.noteRemoval(runs.now);
+        } else {
+            long other = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : lower(offset);
+            if (!refersTo(id, other)) {
+                return;
+            }
+            chunks.units.beforeChange(byOffset.floorEntry(other).getValue());
+            SealedEventReference.setIndex(find(other), 0);
+            isolatedBelow = Math.min(isolatedBelow, other);
+        }
+        runs.candidates.removedFrom(room);
     }
 
     /**
@@ -166,6 +205,10 @@ final class RetainedDeadLetterEvents {
 
     /** Removes an event, which must exist. */
     void remove(long offset) {
+        long event = find(offset);
+        if (StoredStreamEvent.isSealed(event)) {
+            scheduleErasure(offset, SealedEventReference.run(event));
+        }
         StreamEventChunk chunk = byOffset.floorEntry(offset).getValue();
         if (chunk.count() == 1) {
             byOffset.remove(chunk.baseOffset);
@@ -174,7 +217,6 @@ final class RetainedDeadLetterEvents {
         }
         chunks.units.beforeChange(chunk);
         int place = chunk.ceiling(offset);
-        long event = chunk.event(place);
         usage.accept(-chunk.bytesOf(event));
         releaseRun(event);
         chunks.forget(chunk, event, null);

@@ -20,6 +20,7 @@ import io.synap.protocol.tiering.RunId;
 import io.synap.protocol.tiering.RunRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Plans and executes the operations that seal and reseal events. Confined to its shard's lock. */
@@ -85,11 +86,11 @@ final class RoomSealExecutor {
     }
 
     /** See {@link ShardHistory#nextReseal}. */
-    static @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, RunId target) {
+    static @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<RunId> isReadable, RunId target) {
         RoomRuns runs = room.runs;
         for (int at = 0; runs != null && at < runs.size(); at++) {
             SealedRun run = runs.get(at);
-            if (run.removedAt() < removedBefore) {
+            if (run.removedAt() < removedBefore && isReadable.test(run.id())) {
                 return new Reseal(Bytes.of(room.name()), room.epoch, run.baseOffset(), run.id(), target);
             }
         }
@@ -100,16 +101,9 @@ final class RoomSealExecutor {
         }
         long offset = StoredStreamEvent.offset(event);
         RunId source = SealedEventReference.run(event);
-        return find(room, offset, source) != null
+        return ShardRunTable.find(room, offset, source) != null || !isReadable.test(source)
                 ? null
                 : new Reseal(Bytes.of(room.name()), room.epoch, offset, source, target);
-    }
-
-    /** The room's run with this name that an offset belongs to; null if there is none. */
-    private static @Nullable SealedRun find(StreamRoom room, long offset, RunId id) {
-        RoomRuns runs = room.runs;
-        int at = runs == null ? -1 : runs.runOf(offset);
-        return runs != null && at >= 0 && runs.get(at).id().equals(id) ? runs.get(at) : null;
     }
 
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
@@ -193,7 +187,7 @@ final class RoomSealExecutor {
     }
 
     private boolean reseal(StreamRoom room, long firstOffset, RunId source, RunId id) {
-        SealedRun run = find(room, firstOffset, source);
+        SealedRun run = ShardRunTable.find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
         long from = run == null ? firstOffset : run.baseOffset();
         List<Long> letters = groups == null ? List.of() : groups.kept().sealedIn(source, from);

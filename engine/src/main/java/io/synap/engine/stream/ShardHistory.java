@@ -12,6 +12,7 @@ import io.synap.protocol.tiering.RunStore;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,10 +117,18 @@ public final class ShardHistory {
      * @param removedBefore a run is due if one of its events was removed before this time of the shard
      */
     public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, RunId run) {
-        return RoomSealExecutor.nextReseal(room, removedBefore, run);
+        return nextReseal(room, removedBefore, _ -> true, run);
     }
 
-    /** While this is true, the fields of every sealed event are a miss, whatever the cache holds, and {@link #stage} lowers no count. Reset it before unlocking. */
+    /** As {@link #nextReseal(StreamRoom, long, RunId)}, but it skips the runs that cannot be read. */
+    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<RunId> isReadable, RunId run) {
+        return RoomSealExecutor.nextReseal(room, removedBefore, isReadable, run);
+    }
+
+    /**
+     * While this is true, the fields of every sealed event are a miss, whatever the cache holds, and {@link #stage} lowers no count. Reset
+     * it before unlocking.
+     */
     public void refuseFields(boolean refuses) {
         table.fields.refuses = refuses;
     }

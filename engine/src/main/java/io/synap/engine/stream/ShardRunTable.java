@@ -12,6 +12,7 @@ import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.tiering.RunId;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds runs to the rooms of a shard, removes runs and their events, and keeps all counts and indexes of them. Confined to its shard's
@@ -126,6 +127,13 @@ final class ShardRunTable {
         } else {
             candidates.removedFrom(room);
         }
+    }
+
+    /** The room's run with this name that an offset belongs to; null if there is none. */
+    static @Nullable SealedRun find(StreamRoom room, long offset, RunId id) {
+        RoomRuns runs = room.runs;
+        int at = runs == null ? -1 : runs.runOf(offset);
+        return runs != null && at >= 0 && runs.get(at).id().equals(id) ? runs.get(at) : null;
     }
 
     /** Gives a run the name of a content without its removed events. */

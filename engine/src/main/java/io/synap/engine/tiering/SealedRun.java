@@ -110,6 +110,11 @@ public final class SealedRun extends CopyOnWriteUnit {
         return removedAt;
     }
 
+    /** Notes that the content has the fields of an event that nothing refers to any more. */
+    public void noteRemoval(long now) {
+        removedAt = Math.min(removedAt, now);
+    }
+
     /** Takes the name of a content without the removed events. */
     public void rename(RunId erased) {
         id = erased;
@@ -177,7 +182,7 @@ public final class SealedRun extends CopyOnWriteUnit {
 
     /** Removes an existing event of a chunk, and the chunk with its last event. */
     public void remove(int chunk, int index, long eventBytes, long now) {
-        removedAt = Math.min(removedAt, now);
+        noteRemoval(now);
         RawMemory.putLong(removals(index), RawMemory.getLong(removals(index)) | 1L << index);
         count--;
         bytes -= eventBytes;

@@ -16,6 +16,7 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
+import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperation.Target;
 import io.synap.protocol.operation.StreamEventFieldFormat;
@@ -38,6 +39,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sealing, resealing, and the references to runs. A chunk has 31 of the events of these tests. */
 final class SealedRoomTest {
@@ -210,6 +213,29 @@ final class SealedRoomTest {
     }
 
     @Test
+    void groupReadOfMoreThanOneMissDeliversWhatThatMissHasLoaded() {
+        fillAndSeal(6_000);
+        rooms.apply(new SharedGroupOperation.Create(
+                ROOM,
+                GROUP,
+                new SharedGroupOperation.Config(0, 0, 0, 0, true, 100, 10_000),
+                new Start.First(),
+                -1,
+                true,
+                10));
+        byte[] read = SealedRoomFixture.encoded(groupRead(6_000, false));
+        var _ = store.loading(() -> {
+            SealedRoomFixture.with(read, address -> history.stage(address, rooms.now, false));
+            return true;
+        });
+        List<Seen> delivered = new ArrayList<>();
+        sealed.apply(read, delivery -> delivered.add(RoomEngineFixture.seen(GroupEventDelivery.event(delivery))));
+        assertThat(delivered.size()).isBetween(4_000, 4_200);
+        assertThat(read).isEqualTo(SealedRoomFixture.encoded(groupRead(delivered.size(), false)));
+        assertThat(delivered).isEqualTo(sealed.read(room(), 0, delivered.size(), false));
+    }
+
+    @Test
     void largeSealedEventStaysReadableThroughItsHandle() {
         rooms.add("r", "*", "data", "x".repeat(100_000) + "!");
         rooms.add("r", "*", "data", "last");
@@ -261,6 +287,31 @@ final class SealedRoomTest {
                 .endsWith("<5>");
         sealed.apply(new SharedGroupOperation.Delete(ROOM, GROUP));
         assertThat(store.files).isEmpty();
+    }
+
+    /** The dead letter is removed while the room still has events of its run, or when only dead letters are left. */
+    @ParameterizedTest
+    @CsvSource({"90, 5", "1, 5", "1, 6", "1, 7"})
+    void resealErasesADeadLetterThatIsRemovedAfterAnEarlierReseal(long eventsMax, long purged) {
+        fillAndSeal(100);
+        createGroup();
+        rooms.apply(groupRead(5, true), OperationResultSink.NONE);
+        rooms.apply(groupRead(3, false), OperationResultSink.NONE);
+        List<Target> dead = List.of(new Target.Id(6, 0), new Target.Id(7, 0), new Target.Id(8, 0));
+        sealed.apply(new SharedGroupOperation.Nack(ROOM, GROUP, new Retry.Never(), Bytes.EMPTY, dead));
+        sealed.apply(groupRead(100, true));
+        sealed.apply(new StreamOperation.Configure(ROOM, Mode.UPDATE, new Settings(eventsMax, null, null, null)));
+        assertThat(sealed.reseal()).isEqualTo(1);
+
+        sealed.apply(new SharedGroupOperation.Purge(ROOM, GROUP, new Selection.Offsets(List.of(purged)), 0, 1));
+
+        assertThat(sealed.reseal()).isEqualTo(1);
+        assertThat(store.files).hasSize(1);
+        for (long offset = 5; offset <= 7; offset++) {
+            assertThat(files().contains("<" + offset + ">"))
+                    .as("event %d", offset)
+                    .isEqualTo(offset != purged);
+        }
     }
 
     @Test

@@ -194,7 +194,7 @@ public sealed interface StreamOperation extends Operation {
     /**
      * Replaces a run by one without the fields of removed events. It changes nothing if the room does not refer to the source.
      *
-     * @param firstOffset the first event of the source that the room or a dead letter refers to
+     * @param firstOffset an event of the source that the room or a dead letter refers to
      */
     record Reseal(Bytes room, long epoch, long firstOffset, RunId source, RunId run) implements StreamOperation {}
 }

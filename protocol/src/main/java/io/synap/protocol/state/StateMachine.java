@@ -1,8 +1,6 @@
 package io.synap.protocol.state;
 
-import io.synap.protocol.tiering.RunId;
 import io.synap.protocol.tiering.RunStore;
-import java.util.Map;
 
 /**
  * A deterministic state, split into {@link io.synap.protocol.HashSlots#SHARDS} shards. Each shard counts the operations
@@ -31,11 +29,6 @@ public interface StateMachine {
 
     /** Sets where the fields of sealed events are stored, before anything is restored or replayed. A state without rooms ignores it. */
     default void useRunStore(RunStore store) {}
-
-    /** The runs that the state refers to, with the lengths of their content. Each shard is visited at another time. */
-    default Map<RunId, Integer> runs() {
-        return Map.of();
-    }
 
     /** Opens an image of the shard at its current sequence, to be read while the shard serves requests. */
     ShardImage openImage(int shard);

@@ -97,9 +97,9 @@ public final class RoomSealer {
         ToLongFunction<Shard> first = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                StreamOperation.Reseal next = rooms.nextReseal(room, removedBefore, RunId.random(names));
                 // A damaged file must stay under its name until it is repaired.
-                if (next != null && history.isStored(next.source()) && execute(shard, room, next, access)) {
+                StreamOperation next = rooms.nextReseal(room, removedBefore, history::isStored, RunId.random(names));
+                if (execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;
                 }

@@ -203,6 +203,23 @@ class HistoryLoadsTest extends SealedRoomFixture {
         assertUnreadable();
     }
 
+    @Test
+    void missingFileDoesNotPreventTheResealOfALaterRun() throws IOException {
+        List<Path> missing = server.files();
+        for (Path file : missing) {
+            Files.delete(file);
+        }
+        UncachedHistoryServer.append(server.connect(), "r", EVENTS, 2 * EVENTS);
+        UncachedHistoryServer.awaitSealed(server.node());
+        assertThat(error(server.call("XRANGE r 2 2"))).startsWith("HISTORYUNREADABLE ");
+        assertThat(server.call("XDEL r 1-0 " + UncachedHistoryServer.id(EVENTS)))
+                .isEqualTo(2L);
+
+        assertThat(server.reseal("r")).isTrue();
+
+        assertThat(server.files()).containsAll(missing);
+    }
+
     private static void assertUnreadable() throws Exception {
         String[] names = server.files().stream()
                 .map(file -> file.getFileName().toString())
