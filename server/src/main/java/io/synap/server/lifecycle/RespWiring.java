@@ -27,12 +27,12 @@ import io.synap.server.transport.resp.limit.RespDynamicSettings;
 import io.synap.server.transport.resp.limit.RespSettings;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -67,7 +67,7 @@ final class RespWiring implements RespAdminOperations {
     /** Differs after each start. */
     private static String drawRunId() {
         byte[] bytes = new byte[RUN_ID_BYTES];
-        ThreadLocalRandom.current().nextBytes(bytes);
+        new SecureRandom().nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
     }
 
