@@ -45,24 +45,22 @@ public final class HashSlots {
     }
 
     public static int slotOf(long name, int length) {
-        int open = indexOf(name, 0, length, (byte) '{');
-        if (open >= 0) {
-            int close = indexOf(name, open + 1, length, (byte) '}');
-            if (close > open + 1) {
-                return crc16(name + open + 1, close - open - 1) & (SLOTS - 1);
-            }
-        }
-        return crc16(name, length) & (SLOTS - 1);
+        int crc = crc16(name, length);
+        return (crc < 0 ? crc16OfTag(name, length, crc) : crc) & (SLOTS - 1);
     }
 
-    private static int indexOf(long name, int from, int length, byte wanted) {
-        long pattern = (wanted & 0xffL) * ONES;
+    /** Returns {@code untagged} if the name has no hash tag. */
+    private static int crc16OfTag(long name, int length, int untagged) {
+        int open = indexOf(name, 0, length, '{');
+        int close = indexOf(name, open + 1, length, '}');
+        return close > open + 1 ? crc16(name + open + 1, close - open - 1) : untagged;
+    }
+
+    private static int indexOf(long name, int from, int length, char wanted) {
         int i = from;
         for (; i + 8 <= length; i += 8) {
-            long differing = RawMemory.getLong(name + i) ^ pattern;
-            long found = (differing - ONES) & ~differing & TOPS;
+            long found = matches(RawMemory.getLong(name + i), wanted);
             if (found != 0) {
-                // The lowest byte marked is always a true hit.
                 return i + (Long.numberOfTrailingZeros(found) >>> 3);
             }
         }
@@ -74,16 +72,40 @@ public final class HashSlots {
         return -1;
     }
 
+    /** 0 if none of eight bytes is this character; otherwise the lowest bit that is set is in the first such byte. */
+    private static long matches(long bytes, char wanted) {
+        long differing = bytes ^ (wanted * ONES);
+        return (differing - ONES) & ~differing & TOPS;
+    }
+
+    /**
+     * The CRC in the lower 16 bits; negative if the text has an opening brace. Leading zero bytes do not change this CRC,
+     * so the first word is padded with them, and all others are whole.
+     */
     private static int crc16(long address, int length) {
-        int crc = 0;
-        int i = 0;
-        for (; i + 8 <= length; i += 8) {
-            crc = crc16OfEight(crc, RawMemory.getLong(address + i));
+        int head = ((length - 1) & 7) + 1;
+        long bytes = (length >= 8 ? RawMemory.getLong(address) : shortText(address, length)) << (64 - 8 * head);
+        long braces = matches(bytes, '{');
+        int crc = crc16OfEight(0, bytes);
+        for (long at = address + head, end = address + length; at < end; at += 8) {
+            bytes = RawMemory.getLong(at);
+            braces |= matches(bytes, '{');
+            crc = crc16OfEight(crc, bytes);
         }
-        for (; i < length; i++) {
-            crc = (crc << 8 & 0xffff) ^ CRC16[(crc >>> 8) ^ RawMemory.getUnsignedByte(address + i)];
+        return braces == 0 ? crc : crc | Integer.MIN_VALUE;
+    }
+
+    /** Up to seven bytes, the first one lowest. The reads overlap, and stay within the text. */
+    private static long shortText(long address, int length) {
+        if (length >= 4) {
+            return Integer.toUnsignedLong(RawMemory.getInt(address))
+                    | Integer.toUnsignedLong(RawMemory.getInt(address + length - 4)) << (8 * (length - 4));
         }
-        return crc;
+        if (length >= 2) {
+            return RawMemory.getUnsignedShort(address)
+                    | (long) RawMemory.getUnsignedShort(address + length - 2) << (8 * (length - 2));
+        }
+        return length == 0 ? 0 : RawMemory.getUnsignedByte(address);
     }
 
     /** Eight bytes in one step: each has its own table, so no lookup waits for another. */

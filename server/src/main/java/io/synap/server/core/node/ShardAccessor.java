@@ -411,8 +411,9 @@ public final class ShardAccessor {
      * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name
      */
     public long findLocked(long key, int keyLength, ValueType type) {
-        long entry = findLocked(key, keyLength);
-        if (!hasType(shard(HashSlots.shardOf(key, keyLength)), entry, key, keyLength, type)) {
+        Shard shard = shard(HashSlots.shardOf(key, keyLength));
+        long entry = shard.find(key, keyLength, now);
+        if (!hasType(shard, entry, key, keyLength, type)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
         return entry;
