@@ -85,6 +85,25 @@ class ClusterUpgradeTest {
     }
 
     @Test
+    @Tag("nightly")
+    void anEvictionPolicyThatAMemberDoesNotKnowStaysLocal() {
+        for (int i = 0; i < ClusterProcesses.COUNT; i++) {
+            members.get(i).kill();
+            members.start(i, List.of("env", "JAVA_TOOL_OPTIONS=-Dsynap.feature_level=6"));
+        }
+        int leader = members.write("a", "1");
+        Eventually.untilAskingRarely(() -> shows(leader, "\"feature_level\":6"));
+
+        assertThat(members.call(leader, "CONFIG", "SET", "maxmemory-policy", "volatile-lru"))
+                .isEqualTo("OK");
+
+        members.write("a", "2");
+        members.awaitOnAll("a", "2");
+        assertThat(members.callItself((leader + 1) % ClusterProcesses.COUNT, "CONFIG", "GET", "maxmemory-policy"))
+                .isEqualTo(List.of("maxmemory-policy", "noeviction"));
+    }
+
+    @Test
     void aMemberWithLowerLimitsHasAllData() {
         int leader = members.write("a", "1");
         int other = (leader + 1) % ClusterProcesses.COUNT;

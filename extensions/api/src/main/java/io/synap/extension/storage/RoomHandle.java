@@ -100,6 +100,33 @@ public sealed class RoomHandle permits CompactedTable {
         return read(ReadOptions.from(from).limit(1)).events().stream().findFirst();
     }
 
+    /** As {@link #first}, but it skips sealed events whose file is damaged or missing. The reads grow with the logarithm of their number. */
+    public Optional<RoomEvent<byte[]>> firstReadable(long offset) {
+        long unreadable = offset - 1;
+        long step = 1;
+        for (; !isReadable(unreadable + step); step *= 2) {
+            unreadable += step;
+        }
+        long readable = unreadable + step;
+        while (readable - unreadable > 1) {
+            long middle = (unreadable + readable) >>> 1;
+            if (isReadable(middle)) {
+                readable = middle;
+            } else {
+                unreadable = middle;
+            }
+        }
+        return firstUpToEnd(readable);
+    }
+
+    private boolean isReadable(long offset) {
+        return StorageCalls.unless(ErrorCode.HISTORY_UNREADABLE, () -> firstUpToEnd(offset));
+    }
+
+    private Optional<RoomEvent<byte[]>> firstUpToEnd(long offset) {
+        return offset < info().nextOffset() ? first(From.offset(offset)) : Optional.empty();
+    }
+
     /** All events; none if the room does not exist. A key that is written meanwhile can appear again, and its last event counts. */
     public Stream<RoomEvent<byte[]>> scan() {
         return scan(ReadOptions.from(From.first()).limit(PAGE_EVENTS), PAGE_EVENTS);

@@ -103,7 +103,10 @@ public record LogProjectStore(
     public void save(LogProjectDefinition project) {
         LogProjectRooms rooms = new LogProjectRooms(client, project.id());
         RoomHandle requests = rooms.room(LogProjectRooms.REQUESTS + project.id());
-        // The records first, because the server can refuse their history.
+        // A refused project must leave no room. The budget refuses its state, and a server without history its records.
+        if (!project.hasHistory() || history.isAvailable()) {
+            rooms.state().create();
+        }
         configure(rooms.records(), project, project.retentionBytes());
         rooms.create();
         boolean hasRequests = requests.infoIfExists().isPresent();

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +40,9 @@ public final class ReplicatedSettingsStore {
     private static final String WRITE = "write settings";
     /** The first leader of a cluster raises the feature level within this time. */
     private static final long LEVEL_MILLIS_MAX = 1000;
+
+    /** Finds the policies of {@link FeatureLevel#EVICTION_POLICIES} in every spelling. */
+    private static final Pattern LATER_POLICIES = Pattern.compile("(?i)volatile.l[rf]u|random");
 
     private final DataNode node;
     private final LiveSettings live;
@@ -81,14 +85,21 @@ public final class ReplicatedSettingsStore {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
                     changes,
-                    FeatureLevel.SHARED_STATE);
+                    levelOf(live.timed(changes)));
         }
         return committed;
     }
 
-    /** Commits changes, within a deadline that includes their time in the job queue. Returns false if group 1 lacks the feature level. */
+    /** Commits changes, within a deadline that includes their time in the job queue. Returns false if a group lacks the feature level. */
     private boolean send(GlobalStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
             throws IOException, InterruptedException {
+        int level = levelOf(changes);
+        if (level > FeatureLevel.SHARED_STATE) {
+            await(LEVEL_MILLIS_MAX, () -> node.featureLevel().allows(level));
+            if (!node.featureLevel().allows(level) || !node.groups().othersAllow(level)) {
+                return false;
+            }
+        }
         long millis = LeaderTracker.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         try {
             Map<String, TimedValue> committed =
@@ -107,6 +118,12 @@ public final class ReplicatedSettingsStore {
             }
             throw refused;
         }
+    }
+
+    /** A member fails on a committed value that its version cannot parse. */
+    private static int levelOf(Map<String, TimedValue> changes) {
+        String policy = changes.getOrDefault("memory.policy", TimedValue.NONE).text();
+        return LATER_POLICIES.matcher(policy).find() ? FeatureLevel.EVICTION_POLICIES : FeatureLevel.SHARED_STATE;
     }
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {

@@ -38,6 +38,9 @@ public final class FeatureLevel {
     /** The level from which rooms can keep their history on disk. */
     public static final int HISTORY = 7;
 
+    /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
+    public static final int EVICTION_POLICIES = 7;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
 

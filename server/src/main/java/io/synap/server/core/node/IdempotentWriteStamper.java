@@ -79,10 +79,10 @@ final class IdempotentWriteStamper {
             WriteAdmissionControl admission,
             OperationBatch operations,
             OperationBatch stamped,
-            boolean onlyIfAllAbsent,
+            int condition,
             ShardAccessor access) {
         try {
-            admission.admit(operations, onlyIfAllAbsent, access);
+            admission.admit(operations, condition, access);
         } catch (SynapException full) {
             if (operations.count() == 0 || requestStatus(stamped.operation(0), access) != RequestStatus.DONE) {
                 throw full;

@@ -5,6 +5,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationCodec;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.Arrays;
 
@@ -73,11 +74,12 @@ public final class OperationBatch {
         boolean holds(long key, int keyLength);
     }
 
-    /** Whether the condition is true for the key of at least one operation. */
-    boolean anyKey(KeyTest test) {
-        for (int i = 0; i < count; i++) {
+    /** @param condition IF_ABSENT or IF_PRESENT if that must hold for all keys; else 0 */
+    boolean violates(int condition, KeyTest exists) {
+        for (int i = 0; condition != 0 && i < count; i++) {
             long operation = operation(i);
-            if (test.holds(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))) {
+            if (exists.holds(EncodedOperation.key(operation), EncodedOperation.keyLength(operation))
+                    == (condition == OperationFlags.IF_ABSENT)) {
                 return true;
             }
         }

@@ -28,13 +28,12 @@ public final class ShardBatchWriter {
      * @return whether the operations were executed
      */
     public boolean writeAll(OperationBatch operations, int condition) {
-        boolean onlyIfAllAbsent = condition == OperationFlags.IF_ABSENT;
         node.ensureServing();
         access.ensureLogSpace();
         access.ensureServed(operations.shards());
         stamp(operations);
         OperationBatch batch = session.stamped(operations);
-        session.admit(admission, operations, batch, onlyIfAllAbsent, access);
+        session.admit(admission, operations, batch, condition, access);
         long shards = batch.shards();
         access.begin(shards);
         try {
@@ -42,7 +41,7 @@ public final class ShardBatchWriter {
                 access.progress.wroteBefore(Long.numberOfTrailingZeros(shards));
                 return true;
             }
-            if (condition != 0 && batch.anyKey((key, length) -> access.existsLocked(key, length) == onlyIfAllAbsent)) {
+            if (batch.violates(condition, access::existsLocked)) {
                 return false;
             }
             access.rooms().removeConflictingRooms(batch);
@@ -56,7 +55,7 @@ public final class ShardBatchWriter {
     /** As {@link ShardAccessor#admit(long)}, for the size of these operations. */
     public void admit(OperationBatch batch) {
         stamp(batch);
-        admission.admit(batch, false, access);
+        admission.admit(batch, 0, access);
     }
 
     /** Applies and logs operations whose shards are all locked by the accessor. */

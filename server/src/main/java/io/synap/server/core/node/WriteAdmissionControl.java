@@ -150,9 +150,9 @@ final class WriteAdmissionControl {
     /**
      * Admits operations that are executed as one.
      *
-     * @param onlyIfAllAbsent whether nothing is done if one of the keys exists
+     * @param condition see {@link OperationBatch#violates}
      */
-    void admit(OperationBatch batch, boolean onlyIfAllAbsent, ShardAccessor access) {
+    void admit(OperationBatch batch, int condition, ShardAccessor access) {
         long need = 0;
         boolean ofKeys = true;
         for (int i = 0; i < batch.count(); i++) {
@@ -165,10 +165,10 @@ final class WriteAdmissionControl {
             return;
         }
         if (!fits(need, ofKeys)) {
-            need = growth(batch, onlyIfAllAbsent, access);
+            need = growth(batch, condition, access);
             for (int round = 0; round < ROUNDS_MAX && !fits(need, ofKeys); round++) {
                 freeMemory(need, 0, ofKeys, 0, 0, access);
-                need = growth(batch, onlyIfAllAbsent, access);
+                need = growth(batch, condition, access);
             }
         }
         admitted(need, batch.bytes());
@@ -299,8 +299,8 @@ final class WriteAdmissionControl {
         }
     }
 
-    private long growth(OperationBatch batch, boolean onlyIfAllAbsent, ShardAccessor access) {
-        if (onlyIfAllAbsent && batch.anyKey(access::isPresent)) {
+    private long growth(OperationBatch batch, int condition, ShardAccessor access) {
+        if (batch.violates(condition, access::isPresent)) {
             return 0;
         }
         long growth = 0;

@@ -16,6 +16,7 @@ import io.synap.protocol.operation.KvOperation;
 import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.operation.Operation;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.QueueOperation;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.protocol.operation.SharedGroupOperation;
@@ -141,6 +142,17 @@ final class WriteAdmissionControlTest {
         assertThat(write(set("x", 2 * BIG))).as("all keys together are smaller").isEqualTo(ErrorCode.OUT_OF_MEMORY);
         assertThat(write(append(2000))).isEqualTo(ErrorCode.ROOM_NOT_FOUND);
         assertThat(write(publish(2000))).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
+        assertThat(engine.keyCount()).isEqualTo(1001);
+    }
+
+    @Test
+    void aBatchWhoseConditionFailsEvictsNothing() {
+        fill(EvictionPolicy.ALLKEYS_LRU, 1000);
+        OperationBatch batch = new OperationBatch();
+        batch.add(set("k1", BIG / 10));
+        batch.add(set("absent", BIG / 10));
+        assertThat(access.batches().writeAll(batch, OperationFlags.IF_PRESENT)).isFalse();
+        assertThat(access.batches().writeAll(batch, OperationFlags.IF_ABSENT)).isFalse();
         assertThat(engine.keyCount()).isEqualTo(1001);
     }
 

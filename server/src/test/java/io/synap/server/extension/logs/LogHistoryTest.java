@@ -157,6 +157,22 @@ class LogHistoryTest {
     }
 
     @Test
+    void aProjectThatTheBudgetRefusesLeavesNoRoom() {
+        try (LogServerFixture server = LogServerFixture.start("logs.stored_bytes_max=4mb")) {
+            String refused = IntStream.range(0, 1000)
+                    .mapToObj(i -> "p" + i)
+                    .filter(id ->
+                            server.post(PROJECTS, "{\"id\":\"" + id + "\"}").status() == 507)
+                    .skip(1)
+                    .findFirst()
+                    .orElseThrow();
+
+            assertThat(new LogProjectRooms(server.client(), refused).records().infoIfExists())
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void aProjectInMemoryKeepsItsFormatAndTheFeatureLevelUntilItIsChanged() {
         try (LogServerFixture server = start("logs.history_memory_bytes=0")) {
             server.post(PROJECTS, "{\"id\":\"shop\"}").ok();

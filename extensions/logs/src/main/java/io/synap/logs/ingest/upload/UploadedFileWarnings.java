@@ -1,13 +1,14 @@
 package io.synap.logs.ingest.upload;
 
 import io.synap.client.room.From;
-import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogSourceProgress;
+import io.synap.protocol.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +26,12 @@ public final class UploadedFileWarnings {
     public UploadedFileWarnings(LogProjectRooms rooms) {
         // In this order, because the records of a file are stored before its state.
         states = rooms.sources();
-        List<RoomEvent<byte[]>> oldest =
-                rooms.records().read(ReadOptions.from(From.first()).limit(1)).events();
-        firstStreamId = oldest.isEmpty() ? "" : oldest.getFirst().streamId();
+        firstStreamId = StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(From.first()))
+                .orElseGet(() ->
+                        rooms.records().firstReadable(rooms.records().info().firstOffset()))
+                .map(RoomEvent::streamId)
+                .orElse("");
     }
 
     LogSourceProgress state(UploadedFileMetadata file) {

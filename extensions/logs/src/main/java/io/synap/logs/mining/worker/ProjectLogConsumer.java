@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -233,7 +234,7 @@ final class ProjectLogConsumer {
         try {
             batch = RawLineBatch.of(event);
         } catch (RuntimeException foreign) {
-            skip(event, foreign);
+            skip(event.id(), foreign.toString());
             return false;
         }
         commitIfFull(batch.lines().size());
@@ -324,7 +325,7 @@ final class ProjectLogConsumer {
                 remineEnd = event.streamId();
             }
             case FORGET_SOURCE -> forget(new String(data, UTF_8));
-            case PURGE_SOURCE -> purge(new String(data, UTF_8), event.streamId());
+            case PURGE_SOURCE -> purge(new String(data, UTF_8), event);
         }
     }
 
@@ -333,10 +334,24 @@ final class ProjectLogConsumer {
             patterns.edit(edit);
         } catch (RuntimeException refused) {
             ErrorCode code = refused instanceof SynapException known ? known.code() : ErrorCode.INVALID_ARGUMENT;
-            refusals.put(offset, new MiningCheckpoint.Refusal(code.name(), String.valueOf(refused.getMessage())));
-            if (refusals.size() > REFUSALS_MAX) {
-                refusals.pollFirstEntry();
-            }
+            refuse(offset, code, String.valueOf(refused.getMessage()));
+        }
+    }
+
+    private void refuse(long offset, ErrorCode code, String message) {
+        refusals.put(offset, new MiningCheckpoint.Refusal(code.name(), message));
+        if (refusals.size() > REFUSALS_MAX) {
+            refusals.pollFirstEntry();
+        }
+    }
+
+    /** Unreadable events can be the source's, so the request fails. Repeating it here would block the input. */
+    private void purge(String source, RoomEvent<byte[]> request) {
+        if (!StorageCalls.unless(ErrorCode.HISTORY_UNREADABLE, () -> purge(source, request.streamId()))) {
+            refuse(
+                    request.offset(),
+                    ErrorCode.HISTORY_UNREADABLE,
+                    "a history file of the project is damaged or missing");
         }
     }
 
@@ -379,7 +394,9 @@ final class ProjectLogConsumer {
 
     /** Adds some of the records from before the request again. Later ones are counted when they arrive. */
     private void remine() {
-        EventPage<byte[]> page = read(rooms.records(), remineOffset);
+        EventPage<byte[]> page = StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE, () -> read(rooms.records(), remineOffset))
+                .orElseGet(this::skipUnreadable);
         boolean hasMore = page.more();
         for (RoomEvent<byte[]> event : page.events()) {
             if (!StreamIds.isBefore(event.streamId(), remineEnd)) {
@@ -398,6 +415,15 @@ final class ProjectLogConsumer {
         }
     }
 
+    private EventPage<byte[]> skipUnreadable() {
+        List<RoomEvent<byte[]>> next =
+                rooms.records().firstReadable(remineOffset).stream().toList();
+        if (next.isEmpty() || next.getFirst().offset() > remineOffset) {
+            skip(rooms.records().name() + "/" + remineOffset, "a history file is damaged or missing");
+        }
+        return new EventPage<>(next, OptionalLong.empty(), !next.isEmpty());
+    }
+
     private void remine(RoomEvent<byte[]> event) {
         try {
             for (LogRecord each : LogRecord.decode(event.value())) {
@@ -406,12 +432,12 @@ final class ProjectLogConsumer {
                 }
             }
         } catch (RuntimeException unreadable) {
-            skip(event, unreadable);
+            skip(event.id(), unreadable.toString());
         }
     }
 
-    private void skip(RoomEvent<byte[]> event, RuntimeException reason) {
-        LOG.warn("the event {} is skipped, because it cannot be read: {}", event.id(), reason.toString());
+    private void skip(String event, String reason) {
+        LOG.warn("the event {} is skipped, because it cannot be read: {}", event, reason);
         total.count(IngestProblem.FAILED, 1);
         counters.problem(IngestProblem.FAILED, 1);
     }

@@ -232,7 +232,8 @@ final class LogIndexer implements AutoCloseable {
                 behindNanos.remove(project);
             }
         } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.ROOM_NOT_FOUND)) {
+            // The next sweep finds a project with unreadable history again, and the others continue meanwhile.
+            if (!failed.is(ErrorCode.ROOM_NOT_FOUND) && !failed.is(ErrorCode.HISTORY_UNREADABLE)) {
                 throw failed;
             }
         }

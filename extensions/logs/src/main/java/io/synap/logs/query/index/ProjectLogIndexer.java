@@ -5,6 +5,7 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
+import io.synap.extension.storage.StorageCalls;
 import io.synap.extension.storage.StreamIds;
 import io.synap.logs.query.index.ProjectCoverage.RoomState;
 import io.synap.logs.query.index.ProjectCoverage.Slice;
@@ -95,7 +96,7 @@ final class ProjectLogIndexer {
         readHistory(() -> purges.step(state));
         turnNanos = System.nanoTime();
         if (adds && coverage().tail(room) > 0) {
-            add(startOfTail(room, state.first()), room.nextOffset());
+            addTail(room, state.first());
         }
         done = coverage().tail(room) == 0 ? room : null;
         readHistory(() -> {
@@ -112,6 +113,21 @@ final class ProjectLogIndexer {
             backfillDay = nextBackfill(state.first()).map(SurveyedDay::day).or(() -> Optional.of(URGENT));
         }
         return room;
+    }
+
+    /** Unreadable events become a gap, which the backfill retries. */
+    private void addTail(RoomInfo room, long first) throws IOException {
+        try {
+            add(startOfTail(room, first), room.nextOffset());
+        } catch (SynapClientException failed) {
+            if (!failed.is(ErrorCode.HISTORY_UNREADABLE)) {
+                throw failed;
+            }
+            RoomEvent<byte[]> event = rooms.records()
+                    .firstReadable(Math.max(coverage().next(), first))
+                    .orElseThrow(() -> failed);
+            add(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
+        }
     }
 
     private interface Work {
@@ -199,7 +215,9 @@ final class ProjectLogIndexer {
     }
 
     private boolean has(LogIndexCheckpoint.Mark mark) {
-        List<RoomEvent<byte[]>> events = read(From.offset(mark.offset()), 1);
+        List<RoomEvent<byte[]>> events = StorageCalls.find(
+                        ErrorCode.HISTORY_UNREADABLE, () -> read(From.offset(mark.offset()), 1))
+                .orElse(List.of());
         return !events.isEmpty()
                 && LogIndexCheckpoint.Mark.of(events.getFirst()).equals(mark);
     }

@@ -1,0 +1,122 @@
+package io.synap.server.extension.logs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.logs.store.IngestProblem;
+import io.synap.logs.store.LogProjectRooms;
+import io.synap.server.Eventually;
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogsBudgetTest;
+import io.synap.server.lifecycle.TestServer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.lucene.util.IOUtils;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Projects whose history files are lost keep working with the records that they still have. */
+class LostLogHistoryTest {
+    private static final Duration WAIT = Duration.ofSeconds(10);
+
+    @TempDir
+    static Path folder;
+
+    private static LogServerFixture server;
+    private static String purgedFile;
+
+    private static LogServerFixture start() {
+        return LogServerFixture.start(
+                "persistence.enabled=true",
+                "persistence.segment_bytes=4mb",
+                "persistence.dir=" + folder,
+                "logs.index_free_bytes_min=0");
+    }
+
+    /** Returns the id of the uploaded file. */
+    private static String fill(LogServerFixture first, String project) {
+        first.post("/api/v1/projects", "{\"id\":\"" + project + "\",\"memory_bytes\":1}")
+                .ok();
+        String file = new SearchFixture(first, project)
+                .upload(LogsBudgetTest.lines(150).strip());
+        Eventually.until(() -> first.store().rooms(project).records().history().sealedBytes() > 0);
+        return file;
+    }
+
+    @BeforeAll
+    static void loseTheFiles() throws IOException {
+        try (LogServerFixture first = start()) {
+            fill(first, "indexed");
+            fill(first, "remined");
+            fill(first, "uploaded");
+            purgedFile = fill(first, "purged");
+            // Without it, recovery would write the files again.
+            TestServer.persistence(first.server()).snapshots().snapshotNow().join();
+        }
+        IOUtils.rm(folder.resolve("history"), folder.resolve("log-index"));
+        server = start();
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    private static SearchFixture ingest(String id, String line) {
+        SearchFixture project = new SearchFixture(server, id);
+        LogProjectRooms rooms = server.store().rooms(id);
+        long before = rooms.checkpoint().lines();
+        var _ = server.post(project.path("/files"), line + "\n");
+        assertThat(rooms.awaitCheckpoint(each -> each.lines() > before, WAIT).lines())
+                .isEqualTo(before + 1);
+        return project;
+    }
+
+    @Test
+    void laterRecordsAreIndexed() {
+        SearchFixture project = ingest("indexed", "afterwards");
+
+        Eventually.untilAskingRarely(
+                () -> project.ask("/search", "q=afterwards").json().path("data").size() == 1);
+        assertThat(project.ask("/search", "q=afterwards")
+                        .ok()
+                        .at("/metadata/partial")
+                        .asBoolean())
+                .isTrue();
+    }
+
+    @Test
+    void aRemineSkipsAndCountsWhatIsLost() {
+        LogProjectRooms rooms = server.store().rooms("remined");
+        var _ = server.post("/api/v1/projects/remined/patterns/remine", "");
+
+        ingest("remined", "afterwards");
+
+        var ended = rooms.awaitCheckpoint(each -> each.remineOffset() < 0, WAIT);
+        assertThat(ended.remineOffset()).isNegative();
+        assertThat(ended.problems()).containsKey(IngestProblem.FAILED.text());
+    }
+
+    @Test
+    void aPurgeFailsWithoutStoppingIngest() {
+        assertThat(server.delete("/api/v1/projects/purged/files/" + purgedFile + "?hard=true")
+                        .text())
+                .contains("HISTORY_UNREADABLE");
+
+        ingest("purged", "afterwards");
+    }
+
+    @Test
+    void filesAreUploadedAndListed() {
+        SearchFixture project = new SearchFixture(server, "uploaded");
+
+        project.upload("afterwards");
+
+        JsonNode files = project.ask("/files").ok().path("data");
+        assertThat(files).hasSize(2);
+        assertThat(files.toString()).containsOnlyOnce("no longer stored");
+    }
+}
