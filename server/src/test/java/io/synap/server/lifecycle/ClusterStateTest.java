@@ -98,15 +98,15 @@ class ClusterStateTest {
     }
 
     private void aReloadCommitsOnlyEditedValues(InProcessServerFixture follower) throws IOException {
-        Files.writeString(file(members.indexOf(follower)), "memory:\n  policy: volatile-ttl\n");
+        Files.writeString(file(members.indexOf(follower)), "memory:\n  policy: volatile-lru\n");
         follower.server().reload();
         assertSetting(follower, EVENTS, "AKE");
         assertSetting(follower, "slowlog-max-len", "128");
-        assertSetting(leader(), POLICY, "volatile-ttl");
+        assertSetting(leader(), POLICY, "volatile-lru");
 
         follower.ask("PUT /api/v1/config/memory.policy {\"value\":\"\"}");
         assertSetting(leader(), POLICY, "noeviction");
-        assertSetting(follower, POLICY, "volatile-ttl");
+        assertSetting(follower, POLICY, "volatile-lru");
     }
 
     private void aTransactionCommitsItsChangeAfterwards() throws IOException {
