@@ -395,6 +395,9 @@ class ClusterTest {
             assertThat(commands.get("a")).isEqualTo("1");
             Eventually.untilAskingRarely(() ->
                     List.of("+switch-master", 1L).equals(members.call(other, "PUBSUB", "NUMSUB", "+switch-master")));
+            assertThat(members.call(other, "PUBLISH", "+switch-master", "mymaster a 1 127.0.0.1 2"))
+                    .asString()
+                    .contains("only the server");
             members.get(leader).kill();
             Eventually.untilAskingRarely(() -> pool.getCurrentHostMaster().getPort() != before);
             try (Jedis jedis = pool.getResource()) {

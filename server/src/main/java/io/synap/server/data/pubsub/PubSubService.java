@@ -60,6 +60,9 @@ public final class PubSubService {
     /** Null outside a cluster. */
     private volatile @Nullable PubSubRelay relay;
 
+    /** Set in a cluster, before clients are served. */
+    volatile @Nullable SwitchMasterPublisher switchMaster;
+
     /** @param labelsMax how many channels get their own label value in the metrics */
     public PubSubService(PubSubLimits limits, Clock clock, int labelsMax) {
         this.limits = limits;
@@ -272,6 +275,10 @@ public final class PubSubService {
     public PubSubMessage message(byte[] channel, byte[] payload, boolean string, Map<String, String> headers) {
         checkChannel(channel.length);
         checkPayload(payload.length);
+        if (switchMaster != null && switchMaster.isAnnouncement(channel, payload)) {
+            throw new SynapException(
+                    ErrorCode.NO_PERMISSION, "only the server announces its leader to Sentinel clients");
+        }
         return new PubSubMessage(channel, payload, string, headers, ids.incrementAndGet(), clock.millis(), null);
     }
 

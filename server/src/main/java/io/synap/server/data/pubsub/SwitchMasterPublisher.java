@@ -4,6 +4,7 @@ import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.RedisClusterAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /** Tells this member's subscribers of each change of the leader, as Redis Sentinel does. Thread-safe. */
 public final class SwitchMasterPublisher {
@@ -24,8 +25,15 @@ public final class SwitchMasterPublisher {
 
     public static void start(LeaderTracker leadership, PubSubService hub, String masterName) {
         SwitchMasterPublisher publisher = new SwitchMasterPublisher(leadership, hub, masterName);
+        hub.switchMaster = publisher;
         leadership.onChange(publisher::announce);
         publisher.announce();
+    }
+
+    /** Whether Sentinel clients would follow this message, and send their credentials to the address in it. */
+    boolean isAnnouncement(byte[] channel, byte[] payload) {
+        return Arrays.equals(channel, CHANNEL)
+                && new String(payload, StandardCharsets.UTF_8).startsWith(masterName + " ");
     }
 
     private synchronized void announce() {
