@@ -42,6 +42,8 @@ public final class HistoryAppendBenchmark implements BenchmarkScenario {
         }
         for (int round = 0; round < env.rounds(); round++) {
             for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(round, targets)) {
+                // Files that are still being written would slow down the next target.
+                var _ = HistoryRooms.awaitSealed(env.server(targets.getFirst()));
                 OperationCost cost = append(env, target, events, BATCH);
                 HistoryRooms.keep(env, "history.append", "append, pipeline 100, everysec", target.name(), cost);
             }

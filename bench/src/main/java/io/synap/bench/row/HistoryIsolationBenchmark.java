@@ -63,7 +63,7 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
         var _ = HistoryRooms.awaitSealed(server);
         ClosedLoopGenerator.load(server.port(), 0, KEYS, 4);
         var _ = ClosedLoopGenerator.mixed(server.port(), KEYS, 4, env.warmUp(env.ours()), 0);
-        var _ = HistoryRooms.read(server, room, events);
+        HistoryRooms.warmReads(server, room, events, env.warmUp(env.ours()));
         var _ = new OpenLoopGenerator(plan(env, server))
                 .run(MeasurementWindow.of(env.settings().steady()));
 

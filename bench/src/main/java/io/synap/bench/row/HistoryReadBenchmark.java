@@ -33,7 +33,7 @@ public final class HistoryReadBenchmark implements BenchmarkScenario {
         for (BenchmarkTarget<BrokerBenchClient> target : env.targetTurns(0, targets)) {
             env.say("filling and warming %s", target.name());
             var _ = HistoryRooms.fill(env.server(target), destination(env, target), events);
-            var _ = HistoryRooms.read(env.server(target), destination(env, target), events);
+            HistoryRooms.warmReads(env.server(target), destination(env, target), events, env.warmUp(target.source()));
         }
         var _ = HistoryRooms.awaitSealed(env.server(targets.getFirst()));
         for (int round = 0; round < env.rounds(); round++) {

@@ -56,6 +56,15 @@ public final class HistoryRooms {
         }
     }
 
+    /** Reads the events at least once, and until the time is over. One pass can end before a JIT compiler does. */
+    static void warmReads(BenchServer server, BrokerDestination from, long events, Duration time)
+            throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + time.toNanos();
+        do {
+            var _ = read(server, from, events);
+        } while (System.nanoTime() - deadline < 0);
+    }
+
     /** Waits until Synap has sealed what is due and has written it. Returns the size of its history files. */
     static double awaitSealed(BenchServer server) throws IOException {
         long deadline = System.nanoTime() + SEAL_TIMEOUT.toNanos();
@@ -75,7 +84,9 @@ public final class HistoryRooms {
     static void keep(BenchmarkEnvironment env, String id, String title, String server, OperationCost cost) {
         env.versusPeers(id + ".throughput", title, "event/s").add(server, cost.perSecond());
         env.versusPeers(id + ".cpu", title, "µs CPU/event").add(server, cost.serverMicros());
-        env.versusPeers(id + ".generator", title, "µs client CPU/event").unguarded().add(server, cost.generatorMicros());
+        env.versusPeers(id + ".generator", title, "µs client CPU/event")
+                .unguarded()
+                .add(server, cost.generatorMicros());
         env.say(
                 "%-16s %s: %,.0f event/s, %.2f µs CPU; generator %.2f µs CPU",
                 server, title, cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
