@@ -9,6 +9,7 @@ import io.synap.replication.files.FileIoBuffer;
 import java.io.IOException;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
+import net.jpountz.lz4.LZ4JNIFastResetCompressor;
 
 /** Writes files in the {@link RunFormat}. Confined to one thread. */
 final class RunFileWriter implements AutoCloseable {
@@ -21,12 +22,18 @@ final class RunFileWriter implements AutoCloseable {
         long address(int block) throws IOException;
     }
 
-    private static final LZ4Compressor LZ4 = LZ4Factory.fastestInstance().fastCompressor();
-    private static final int COMPRESSED_BYTES_MAX = LZ4.maxCompressedLength(BLOCK_BYTES);
+    /** Compression is the largest cost of sealing. For JSON, this takes a third less time than 1, and 4 % more space. */
+    private static final int ACCELERATION = 4;
+
+    private static final LZ4Factory LZ4 = LZ4Factory.fastestInstance();
+    private static final int COMPRESSED_BYTES_MAX = LZ4.fastCompressor().maxCompressedLength(BLOCK_BYTES);
     private static final int WRITE_BYTES = 512 << 10;
 
     private final FileIoBuffer header = new FileIoBuffer(4 << 10);
     private final FileIoBuffer output = new FileIoBuffer(WRITE_BYTES + COMPRESSED_BYTES_MAX);
+    /** Only the native library has an acceleration. */
+    private final LZ4Compressor compressor =
+            LZ4 == LZ4Factory.fastestJavaInstance() ? LZ4.fastCompressor() : LZ4.fastResetCompressor(ACCELERATION);
 
     /** Writes an empty file and syncs it; returns its size. */
     long write(FileHandle file, RunId id, int length, Blocks content) throws IOException {
@@ -62,10 +69,10 @@ final class RunFileWriter implements AutoCloseable {
         return position;
     }
 
-    private static int store(long source, int length, long target) {
+    private int store(long source, int length, long target) {
         var from = RawMemory.segment(source, length).asByteBuffer();
         var to = RawMemory.segment(target, COMPRESSED_BYTES_MAX).asByteBuffer();
-        int compressed = LZ4.compress(from, 0, length, to, 0, COMPRESSED_BYTES_MAX);
+        int compressed = compressor.compress(from, 0, length, to, 0, COMPRESSED_BYTES_MAX);
         if (compressed < length) {
             return compressed;
         }
@@ -77,5 +84,8 @@ final class RunFileWriter implements AutoCloseable {
     public void close() {
         header.close();
         output.close();
+        if (compressor instanceof LZ4JNIFastResetCompressor stateful) {
+            stateful.close();
+        }
     }
 }
