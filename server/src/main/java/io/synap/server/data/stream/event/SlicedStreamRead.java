@@ -26,6 +26,9 @@ final class SlicedStreamRead {
     private static final long SLICE_BYTES = 64 * 1024;
     private static final int TRANSACTION_SLICE_FACTOR = 64;
 
+    /** Shorter than other slices, because a consumer of history sends such reads for hours. */
+    private static final long HISTORY_TURN_NANOS = EventLoopTimeSlices.SLICE_NANOS / 20;
+
     /** The events of one room. */
     private static final class Part {
         final byte[] room;
@@ -58,6 +61,7 @@ final class SlicedStreamRead {
     private final List<Part> parts = new ArrayList<>(1);
     private final List<byte[]> arguments;
     private @Nullable SuspendedCommand suspension;
+    private long turnNanos = EventLoopTimeSlices.SLICE_NANOS;
     private long nanos;
     private int position;
     private long memory;
@@ -76,6 +80,9 @@ final class SlicedStreamRead {
     /** Adds the events of a room between two offsets, inclusive; for {@code back}, the first offset is the greater one. */
     SlicedStreamRead add(StreamRoom room, boolean back, long first, long last, long most) {
         parts.add(new Part(room.name(), room.epoch(), back, first, last, most, loop.newReply(resp3)));
+        if (room.sealedLength() > 0) {
+            turnNanos = HISTORY_TURN_NANOS;
+        }
         return this;
     }
 
@@ -88,7 +95,7 @@ final class SlicedStreamRead {
             return;
         }
         suspension = connection.suspend();
-        loop.eventLoop().execute(this::turn);
+        EventLoopTimeSlices.next(loop.eventLoop(), this::turn);
     }
 
     private void readAtOnce() {
@@ -145,8 +152,11 @@ final class SlicedStreamRead {
     /** Reads until the turn is over or sealed events are missing; returns what starts the next turn. */
     private Runnable slices(long began) {
         try {
-            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
+            while (position < parts.size()) {
                 slice(parts.get(position));
+                if (System.nanoTime() - began >= turnNanos) {
+                    break;
+                }
             }
             return this::turn;
         } catch (HistoryMissException miss) {
