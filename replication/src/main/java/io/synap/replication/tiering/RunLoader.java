@@ -40,6 +40,9 @@ final class RunLoader {
     private static final int THREADS = 2;
     private static final int WAITING_MAX = 16_384;
     private static final long READ_AHEAD_BYTES = 2 << 20;
+    /** The part of it that a sequential reader waits for. It is faster than the decompression, and would miss at every block. */
+    private static final long AWAITED_READ_AHEAD_BYTES = 384 << 10;
+
     private static final long IDLE_SECONDS = 60;
     private static final long REPAIR_SECONDS_MAX = 30;
 
@@ -217,15 +220,16 @@ final class RunLoader {
 
         private void completeAndReadAhead(BlockReader reader, BitSet blocks) {
             int first = blocks.nextSetBit(0);
-            boolean sequential = first == 0
-                    || blocks.cardinality() > 2
-                    || cache.contains(new BlockCache.Key(reader.run.id, first - 1));
+            boolean continues = cache.contains(new BlockCache.Key(reader.run.id, first - 1));
+            boolean sequential = continues
+                    ? reader.readAhead(blocks.length(), AWAITED_READ_AHEAD_BYTES, false)
+                    : first == 0 || blocks.cardinality() > 2;
             // The caller can close this load as soon as it is complete.
             StoredRun run = table.pin(reader.run.id);
             try {
                 complete();
                 if (sequential) {
-                    reader.readAhead(blocks.length());
+                    var _ = reader.readAhead(blocks.length(), READ_AHEAD_BYTES, true);
                 }
             } finally {
                 table.unpin(run);
@@ -306,16 +310,26 @@ final class RunLoader {
             }
         }
 
-        /** Stops as soon as another load waits. */
-        void readAhead(int from) {
-            long count = Math.min(READ_AHEAD_BYTES, cache.capacityBytes() / 8) / BLOCK_BYTES;
+        /**
+         * Stops as soon as another load waits. Returns false if a block is unreadable.
+         *
+         * @param yields whether other threads go first; otherwise an event loop on the same core waits for all the blocks
+         */
+        @SuppressWarnings("ThreadPriorityCheck") // Only latency depends on it.
+        boolean readAhead(int from, long bytes, boolean yields) {
+            long count = Math.min(bytes, cache.capacityBytes() / 8) / BLOCK_BYTES;
             long end = Math.min(from + count, RunFormat.blocks(run.length));
             try {
                 for (int index = from; index < end && readers.getQueue().isEmpty(); index++) {
                     cache.unpin(pin(index));
+                    if (yields) {
+                        Thread.yield();
+                    }
                 }
+                return true;
             } catch (IOException e) {
                 files.readFailed(run, folder.named(run.id, e));
+                return false;
             }
         }
 
