@@ -229,7 +229,7 @@ final class RunLoader {
             try {
                 complete();
                 if (sequential) {
-                    var _ = reader.readAhead(blocks.length(), READ_AHEAD_BYTES, true);
+                    var _ = reader.readAhead(blocks.length(), READ_AHEAD_BYTES, !stepped);
                 }
             } finally {
                 table.unpin(run);
