@@ -56,6 +56,15 @@ public final class HistoryRooms {
         }
     }
 
+    /** Reads the events at least once, and until the time is over. One pass can end before a JIT compiler does. */
+    static void warmReads(BenchServer server, BrokerDestination from, long events, Duration time)
+            throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + time.toNanos();
+        do {
+            var _ = read(server, from, events);
+        } while (System.nanoTime() - deadline < 0);
+    }
+
     /** Waits until Synap has sealed what is due and has written it. Returns the size of its history files. */
     static double awaitSealed(BenchServer server) throws IOException {
         long deadline = System.nanoTime() + SEAL_TIMEOUT.toNanos();
