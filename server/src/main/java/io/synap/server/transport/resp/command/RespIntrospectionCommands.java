@@ -262,7 +262,7 @@ final class RespIntrospectionCommands {
                 .flatMap(Named::withSubcommands)
                 .filter(filter)
                 .toList();
-        call.reply().set(listed.size());
+        call.reply().array(listed.size());
         listed.forEach(each -> call.reply().bulk(each.name()));
     }
 
