@@ -220,15 +220,22 @@ final class RunTable {
         return wasStored;
     }
 
-    /** The next run to write, pinned. A rewrite reads the file of its source, so it waits for that. */
+    /** Claims and pins the next run to write. A rewrite reads the file of its source, so it waits for that. */
     synchronized @Nullable StoredRun nextUnwritten() {
         for (StoredRun run : unwritten) {
-            if (!closed && (run.source == null || !run.source.unwritten)) {
+            if (!closed && !run.claimed && (run.source == null || !run.source.unwritten)) {
+                run.claimed = true;
                 run.pins++;
                 return run;
             }
         }
         return null;
+    }
+
+    /** Ends the attempt after {@link #nextUnwritten}. */
+    synchronized void unclaim(StoredRun run) {
+        run.claimed = false;
+        unpin(run);
     }
 
     /** The run stays in memory, and is tried again after the others. */

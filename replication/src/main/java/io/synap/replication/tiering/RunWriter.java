@@ -6,21 +6,25 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that writes and deletes history files, and scans them for damage. Thread-safe. It starts at the first use; in stepped mode
- * the owner calls {@link #step} instead.
+ * The threads that write history files. The first one also deletes them, repeats failed writes, and scans for damage. Thread-safe. They
+ * start at the first use; in stepped mode the owner calls {@link #step} instead.
  */
 final class RunWriter {
     private static final Logger LOG = LoggerFactory.getLogger(RunWriter.class);
     /** Also the delay after a failed write, and between two files of the scan. */
     private static final long POLL_MILLIS = 1000;
+
+    /** A write waits for two fsyncs. Meanwhile the other threads compress, and the file system commits their files together. */
+    private static final int THREADS = 3;
 
     private static final long SCAN_NANOS = TimeUnit.DAYS.toNanos(1);
     private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -35,10 +39,10 @@ final class RunWriter {
     private final boolean stepped;
     private final LongSupplier nanos;
     private final AtomicBoolean started = new AtomicBoolean();
-    private volatile @Nullable Thread thread;
+    private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private volatile long freeBytes = Long.MAX_VALUE;
 
-    // Owned by the thread.
+    // Owned by the first thread.
     private final Queue<RunId> scan = new ArrayDeque<>();
     private final Queue<RunId> recheck = new ArrayDeque<>();
     private long scanDueNanos;
@@ -69,7 +73,12 @@ final class RunWriter {
 
     void start() {
         if (!started.get() && started.compareAndSet(false, true) && !stepped) {
-            thread = Thread.ofPlatform().name("synap-history-writer").daemon().start(this::run);
+            Thread.Builder builder =
+                    Thread.ofPlatform().name("synap-history-writer-", 0).daemon();
+            threads.add(builder.start(() -> run(this::step)));
+            for (int i = 1; i < THREADS; i++) {
+                threads.add(builder.start(() -> run(this::writeUnlessFailing)));
+            }
         }
     }
 
@@ -99,25 +108,37 @@ final class RunWriter {
         return deleted || wrote;
     }
 
+    private boolean writeUnlessFailing() {
+        if (table.isFailing() || !writeNext()) {
+            return false;
+        }
+        measureDisk();
+        onProgress.run();
+        return true;
+    }
+
     /** The table must be closed. */
     void awaitStop() {
-        Thread running = thread;
         try {
-            if (running != null && !running.join(STOP_TIME_MAX)) {
-                LOG.warn(
-                        "the disk of {} does not respond; the log has the events that were not written", folder.path());
+            for (Thread running : threads) {
+                if (!running.join(STOP_TIME_MAX)) {
+                    LOG.warn(
+                            "the disk of {} does not respond; the log has the events that were not written",
+                            folder.path());
+                    return;
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void run() {
+    private void run(BooleanSupplier work) {
         while (!table.isClosed()) {
             long signals = table.signals();
             boolean worked = false;
             try {
-                worked = step();
+                worked = work.getAsBoolean();
             } catch (RuntimeException | Error e) {
                 // The thread must continue: without it, no snapshot could be taken.
                 LOG.error("the history writer failed, and continues", e);
@@ -155,7 +176,7 @@ final class RunWriter {
             onProgress.run();
             return false;
         } finally {
-            table.unpin(run);
+            table.unclaim(run);
         }
     }
 

@@ -23,6 +23,9 @@ final class StoredRun {
 
     // Until the file is durable. Content and source stay until the last pin ends.
     boolean unwritten;
+    /** Whether a thread writes it. */
+    boolean claimed;
+
     RunBufferPool.@Nullable Buffer content;
 
     @Nullable
