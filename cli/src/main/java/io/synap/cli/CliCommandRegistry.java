@@ -21,6 +21,7 @@ import io.synap.cli.profile.BenchmarkCliCommands;
 import io.synap.cli.profile.ProfilerCliCommand;
 import io.synap.cli.pubsub.PubSubCliCommands;
 import io.synap.cli.queue.QueueCliCommands;
+import io.synap.cli.redis.RdbExportCommand;
 import io.synap.cli.redis.RedisImportCommand;
 import io.synap.cli.replay.RequestReplayCliCommands;
 import io.synap.cli.request.RequestLogCliCommands;
@@ -153,6 +154,7 @@ public final class CliCommandRegistry {
         all.put("slowlog", ConfigAndSlowlogCliCommands::slowLog);
         all.put("config", ConfigAndSlowlogCliCommands::config);
         all.put("import", RedisImportCommand::group);
+        all.put("export", RdbExportCommand::command);
         all.put("command", GenericCliCommand::command);
         all.put("completion", ShellCompletionCommand::command);
         all.put("exit-codes", ExitCodesCommand::command);

@@ -1,7 +1,9 @@
 package io.synap.cli.command;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,6 +14,7 @@ public final class CliCommandGroup implements CliCommandNode {
     private final String name;
     private final String description;
     private final List<CliCommandNode> commands = new ArrayList<>();
+    private final Map<String, String> implied = new HashMap<>();
 
     public CliCommandGroup(String name, String description) {
         this.name = name;
@@ -28,6 +31,11 @@ public final class CliCommandGroup implements CliCommandNode {
     public CliCommandGroup add(CliCommandNode command) {
         commands.add(command);
         return this;
+    }
+
+    /** Lets a command line with this option omit the name of the command. */
+    public void implies(String option, String command) {
+        implied.put(option, command);
     }
 
     @Override
@@ -49,6 +57,12 @@ public final class CliCommandGroup implements CliCommandNode {
         for (CliCommandNode command : named.isEmpty() ? commands : named) {
             spec.addSubcommand(command.names().getFirst(), command.toSpec(context, rest));
         }
+        implied.forEach((option, command) -> spec.preprocessor((arguments, _, _, _) -> {
+            if (arguments.contains(option) && !spec.subcommands().containsKey(arguments.peek())) {
+                arguments.push(command);
+            }
+            return false;
+        }));
         return spec;
     }
 

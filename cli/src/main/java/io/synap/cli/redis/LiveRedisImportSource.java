@@ -94,6 +94,11 @@ final class LiveRedisImportSource implements RedisImportSource {
     }
 
     @Override
+    public String writes() {
+        return WriteCounter.read(nodes);
+    }
+
+    @Override
     public long keyCount() {
         return keyCount;
     }

@@ -2,6 +2,10 @@ package io.synap.cli.redis;
 
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.client.wire.Value;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -37,6 +42,9 @@ final class RedisImportCheckpoint {
     public long expired;
     public long libraries;
 
+    /** The {@link WriteCounter} of a running source at the start. */
+    public String writes = "";
+
     /** By reason. */
     public Map<String, Skipped> skipped = new LinkedHashMap<>();
 
@@ -45,6 +53,33 @@ final class RedisImportCheckpoint {
                 skipped.size() < REASONS_MAX || skipped.containsKey(reason) ? reason : "other reasons",
                 new Skipped(1, what.toString()),
                 (first, _) -> new Skipped(first.count + 1, first.example));
+    }
+
+    /** Adds the results of another part of the import. */
+    void add(RedisImportCheckpoint other) {
+        imported += other.imported;
+        expired += other.expired;
+        libraries = Math.max(libraries, other.libraries);
+        other.skipped.forEach((reason, more) ->
+                skipped.merge(reason, more, (first, _) -> new Skipped(first.count + more.count, first.example)));
+    }
+
+    /** Prints the results with what was skipped, and returns the exit code. */
+    int print(CliResultBuilder results, CliOutput output) {
+        List<Value> reasons = skipped.entrySet().stream()
+                .map(each -> new CliResultBuilder()
+                        .number("skipped", each.getValue().count())
+                        .text("example", each.getValue().example())
+                        .text("reason", each.getKey())
+                        .make())
+                .toList();
+        CliResultBuilder summary = results.number(
+                "skipped", skipped.values().stream().mapToLong(Skipped::count).sum());
+        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).make());
+        if (!output.isJson() && !skipped.isEmpty()) {
+            output.rows(List.of("skipped", "example", "reason"), reasons);
+        }
+        return skipped.isEmpty() ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
     static Optional<RedisImportCheckpoint> load(Path file) throws IOException {

@@ -14,7 +14,6 @@ import io.synap.cli.resp.ConfigAndSlowlogCliCommands;
 import io.synap.client.error.ClientFault;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.tls.TlsFiles;
-import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.text.FilePaths;
 import java.io.IOException;
@@ -22,8 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** The command {@code import redis}. Stateless. */
 public final class RedisImportCommand {
@@ -57,6 +56,17 @@ public final class RedisImportCommand {
     private static final CliParameter<Path> KEY =
             CliParameter.file("--source-cert-key FILE", "", "Private key of that certificate.");
 
+    private static final CliParameter<Boolean> FOLLOW =
+            CliParameter.flag("--follow", "", "Replicate from a running server until Ctrl-C, and show the lag.");
+    private static final CliParameter<Path> SPOOL = CliParameter.file(
+                    "--spool DIR",
+                    "",
+                    "Where --follow buffers what it has not applied; default: the working directory.")
+            .withDefault(Path.of("."));
+    private static final CliParameter<Long> SPOOL_MAX = CliParameter.size(
+                    "--spool-max SIZE", "", "Limit of that buffer for each primary; default: 16GB.")
+            .withDefault(16L << 30);
+
     private RedisImportCommand() {}
 
     public static CliCommandGroup group() {
@@ -65,13 +75,22 @@ public final class RedisImportCommand {
                         "redis",
                         "Copy all keys and functions of Redis or Valkey. Exit code 1 if something was skipped.",
                         SOURCE,
+                        FOLLOW,
                         EXISTING,
                         STATE,
+                        SPOOL,
+                        SPOOL_MAX,
                         AUTHORITIES,
                         CERTIFICATE,
                         KEY,
                         ConfigAndSlowlogCliCommands.ADDRESS)
-                .runs(RedisImportCommand::run);
+                .runs(run -> run.has(FOLLOW) ? follow(run) : run(run));
+        group.command(
+                        "restore-ttls",
+                        "Let keys expire again after 'import redis --follow' was killed.",
+                        ConfigAndSlowlogCliCommands.ADDRESS)
+                .runs(RedisImportCommand::restoreDeadlines);
+        group.implies("--follow", "redis");
         return group;
     }
 
@@ -83,15 +102,15 @@ public final class RedisImportCommand {
         }
         CliOutput output = run.output();
         ServerAddress address = ConfigAndSlowlogCliCommands.address(run);
-        try (RedisNodeConnections nodes =
-                        connect(run, address, run.tls(), run.login(), ConfigAndSlowlogCliCommands.ADVICE);
+        try (RedisNodeConnections nodes = connect(run, address);
                 RedisImportSource source = source(run)) {
             RedisImportTarget target =
                     RedisImportTarget.of(nodes, run.get(EXISTING).equals("replace"));
             RedisImportCheckpoint state =
                     start(saved, source.identity() + " " + address + " " + run.get(EXISTING), target, output);
+            state.writes = state.writes.isEmpty() ? source.writes() : state.writes;
             try (ProgressBar progress = output.progress("import", Math.max(0, source.keyCount() - state.read))) {
-                RedisImporter importer = new RedisImporter(target, state, file, output, progress);
+                RedisImporter importer = new RedisImporter(target, state, file, output, () -> progress.advance(1));
                 source.read(state.position, importer);
                 var _ = importer.finish();
             } catch (RuntimeException failure) {
@@ -99,7 +118,17 @@ public final class RedisImportCommand {
                 throw failure;
             }
             Files.deleteIfExists(file);
-            return summarize(state, output);
+            CliResultBuilder results = counts(state);
+            WriteCounter.Change change = WriteCounter.compare(state.writes, source.writes());
+            if (change != WriteCounter.Change.NONE) {
+                output.note(
+                        change == WriteCounter.Change.WRITES
+                                ? "the copy is stale: Redis received writes during the import; stop them, or use"
+                                        + " --follow"
+                                : "the copy is stale if Redis received writes during the import; --follow copies them"
+                                        + " too");
+            }
+            return state.print(change == WriteCounter.Change.WRITES ? results.flag("stale", true) : results, output);
         }
     }
 
@@ -123,15 +152,9 @@ public final class RedisImportCommand {
             return RdbImportSource.open(
                     FilePaths.of(run.get(SOURCE)), run.context().in());
         }
-        RedisUrl url =
-                RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
-        if (run.has(CERTIFICATE) != run.has(KEY)) {
-            throw run.misused("'--source-cert' and '--source-cert-key' must be used together");
-        }
-        TlsFiles tls = new TlsFiles(
-                run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+        RedisUrl url = url(run);
         try {
-            RedisNodeConnections nodes = connect(run, url.address(), tls, url.login(), ADVICE);
+            RedisNodeConnections nodes = new RedisNodeConnections(url.address(), sourceConnector(run, url));
             try {
                 return new LiveRedisImportSource(nodes, url.database());
             } catch (RuntimeException failed) {
@@ -143,8 +166,56 @@ public final class RedisImportCommand {
         }
     }
 
+    private static RedisUrl url(CliInvocation run) {
+        return RedisUrl.parse(run.get(SOURCE), run.context().environment().getOrDefault(PASSWORD, ""));
+    }
+
+    private static Function<ServerAddress, CliRespConnection> sourceConnector(CliInvocation run, RedisUrl url) {
+        if (run.has(CERTIFICATE) != run.has(KEY)) {
+            throw run.misused("'--source-cert' and '--source-cert-key' must be used together");
+        }
+        TlsFiles tls = new TlsFiles(
+                run.find(AUTHORITIES), run.find(CERTIFICATE).map(file -> new TlsFiles.Identity(file, run.get(KEY))));
+        return connector(run, tls, url.login(), ADVICE);
+    }
+
+    private static int follow(CliInvocation run) {
+        if (!run.get(SOURCE).contains("://") || url(run).database().isPresent()) {
+            throw run.misused("'--follow' needs the URL of a server, without a database");
+        }
+        if (run.has(EXISTING) || run.has(STATE)) {
+            throw run.misused("'--follow' starts with an empty Synap, so '--existing' and '--state' do not apply");
+        }
+        if (!Files.isDirectory(run.get(SPOOL)) || !Files.isWritable(run.get(SPOOL)) || run.get(SPOOL_MAX) < 1) {
+            throw run.misused("'--spool' must be a writable directory, and '--spool-max' more than 0");
+        }
+        RedisUrl url = url(run);
+        ServerAddress synap = ConfigAndSlowlogCliCommands.address(run);
+        var connector = sourceConnector(run, url);
+        RedisNodeConnections source;
+        try {
+            source = new RedisNodeConnections(url.address(), connector);
+        } catch (SynapClientException failure) {
+            throw explained(failure, url.address());
+        }
+        try (source) {
+            var settings = new RedisFollower.Settings(
+                    connector, () -> connect(run, synap), run.get(SPOOL), run.get(SPOOL_MAX), run.deadlineOr(DEADLINE));
+            return new RedisFollower(source, settings, run.output()).run();
+        }
+    }
+
+    private static int restoreDeadlines(CliInvocation run) {
+        try (RedisNodeConnections nodes = connect(run, ConfigAndSlowlogCliCommands.address(run))) {
+            long restored = SuspendedExpiry.restore(nodes, true);
+            run.output()
+                    .result(new CliResultBuilder().number("restored", restored).make());
+            return ExitCodes.OK;
+        }
+    }
+
     /** Otherwise the user could take the first failure of Redis for one of Synap. */
-    private static SynapClientException explained(SynapClientException failure, ServerAddress redis) {
+    static SynapClientException explained(SynapClientException failure, ServerAddress redis) {
         String start = "Redis at " + redis;
         if (failure.kind() == ErrorCode.Kind.REJECTED) {
             String login = failure.code().equals("NOAUTH") ? " Put the password into the URL or " + PASSWORD : "";
@@ -156,11 +227,18 @@ public final class RedisImportCommand {
         return SynapClientException.of(ClientFault.NOT_CONNECTED, start + " cannot be read: " + reason, failure);
     }
 
-    private static RedisNodeConnections connect(
-            CliInvocation run, ServerAddress first, TlsFiles tls, CliCredentials login, String advice) {
-        return new RedisNodeConnections(first, address -> {
+    /** Connects to each shard group of Synap. */
+    static RedisNodeConnections connect(CliInvocation run, ServerAddress address) {
+        return new RedisNodeConnections(
+                address, connector(run, run.tls(), run.login(), ConfigAndSlowlogCliCommands.ADVICE));
+    }
+
+    private static Function<ServerAddress, CliRespConnection> connector(
+            CliInvocation run, TlsFiles tls, CliCredentials login, String advice) {
+        Duration deadline = run.deadlineOr(DEADLINE);
+        return address -> {
             CliRespConnection connection =
-                    new CliRespConnection(address, tls, run.deadlineOr(DEADLINE), StandardCharsets.ISO_8859_1, advice);
+                    new CliRespConnection(address, tls, deadline, StandardCharsets.ISO_8859_1, advice);
             try {
                 connection.logIn(login);
                 return connection;
@@ -168,29 +246,13 @@ public final class RedisImportCommand {
                 connection.close();
                 throw refused;
             }
-        });
+        };
     }
 
-    private static int summarize(RedisImportCheckpoint state, CliOutput output) {
-        List<Value> reasons = state.skipped.entrySet().stream()
-                .map(each -> new CliResultBuilder()
-                        .number("skipped", each.getValue().count())
-                        .text("example", each.getValue().example())
-                        .text("reason", each.getKey())
-                        .make())
-                .toList();
-        long skipped = state.skipped.values().stream()
-                .mapToLong(RedisImportCheckpoint.Skipped::count)
-                .sum();
-        CliResultBuilder summary = new CliResultBuilder()
+    static CliResultBuilder counts(RedisImportCheckpoint state) {
+        return new CliResultBuilder()
                 .number("imported", state.imported)
                 .number("expired", state.expired)
-                .number("libraries", state.libraries)
-                .number("skipped", skipped);
-        output.result((output.isJson() ? summary.value("reasons", new Value.Sequence(reasons)) : summary).make());
-        if (!output.isJson() && skipped > 0) {
-            output.rows(List.of("skipped", "example", "reason"), reasons);
-        }
-        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
+                .number("libraries", state.libraries);
     }
 }

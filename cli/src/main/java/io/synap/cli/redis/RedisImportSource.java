@@ -12,6 +12,11 @@ interface RedisImportSource extends AutoCloseable {
     /** The expected number of keys; 0 if it is not known. */
     long keyCount();
 
+    /** The value of the source's {@link WriteCounter}; empty if it has none. */
+    default String writes() {
+        return "";
+    }
+
     /** @param position one that was passed to {@link RedisImporter#reached}; empty for the start */
     void read(String position, RedisImporter into);
 

@@ -1,7 +1,6 @@
 package io.synap.cli.redis;
 
 import io.synap.cli.output.CliOutput;
-import io.synap.cli.output.ProgressBar;
 import io.synap.cli.redis.RedisNodeConnections.Node;
 import io.synap.client.error.SynapClientException;
 import io.synap.protocol.rdb.DumpPayloadWriter;
@@ -29,7 +28,7 @@ final class RedisImporter {
     private final RedisImportCheckpoint state;
     private final Path stateFile;
     private final CliOutput output;
-    private final ProgressBar progress;
+    private final Runnable afterKey;
     private final List<Sent> batch = new ArrayList<>();
     private long batchBytes;
 
@@ -43,12 +42,12 @@ final class RedisImporter {
             RedisImportCheckpoint state,
             Path stateFile,
             CliOutput output,
-            ProgressBar progress) {
+            Runnable afterKey) {
         this.target = target;
         this.state = state;
         this.stateFile = stateFile;
         this.output = output;
-        this.progress = progress;
+        this.afterKey = afterKey;
         savedKeys = state.imported;
     }
 
@@ -97,7 +96,7 @@ final class RedisImporter {
         value.accept(copy::add);
         copy.end();
         state.read++;
-        progress.advance(1);
+        afterKey.run();
     }
 
     /** Collects the items of a key, and starts to send them in pieces when they become too many. */

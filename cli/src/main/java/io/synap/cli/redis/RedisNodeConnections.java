@@ -5,16 +5,20 @@ import io.synap.cli.resp.CliRespConnection;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The connections to a server, or to each primary of its cluster. Confined to one run. */
 final class RedisNodeConnections implements AutoCloseable {
@@ -22,12 +26,19 @@ final class RedisNodeConnections implements AutoCloseable {
     /** The prefixes of errors that concern one command. After any other, the server cannot be used at present. */
     private static final Set<String> REFUSALS = Set.of("ERR", "NOPERM", "WRONGTYPE", "BUSYKEY", "LIMITREACHED");
 
+    /** Of Synap. */
+    static final int DATABASES = 16;
+
+    private static final int PAGE_KEYS = 500;
+
     /** One server. */
     static final class Node {
+        final ServerAddress address;
         final CliRespConnection connection;
         private long database;
 
-        private Node(CliRespConnection connection) {
+        Node(ServerAddress address, CliRespConnection connection) {
+            this.address = address;
             this.connection = connection;
         }
 
@@ -39,6 +50,51 @@ final class RedisNodeConnections implements AutoCloseable {
             }
         }
 
+        /** Sends SELECT if it is needed, and returns whether its reply is outstanding. */
+        boolean sendSelect(long wanted) {
+            if (wanted == database) {
+                return false;
+            }
+            connection.send(List.of("SELECT", wanted));
+            database = wanted;
+            return true;
+        }
+
+        /** The fields of a section of INFO. */
+        Map<String, String> info(String section) {
+            Map<String, String> fields = new HashMap<>();
+            connection.call("INFO", section).text().lines().forEach(line -> {
+                int colon = line.indexOf(':');
+                if (colon > 0) {
+                    fields.put(line.substring(0, colon), line.substring(colon + 1));
+                }
+            });
+            return fields;
+        }
+
+        /** Passes the keys of all databases of Synap in pages, each with its database selected. */
+        void scan(ObjLongConsumer<List<byte[]>> pages, String... options) {
+            for (long number = 0; number < DATABASES; number++) {
+                select(number);
+                String cursor = "0";
+                do {
+                    List<Object> command = new ArrayList<>(List.of("SCAN", cursor, "COUNT", PAGE_KEYS));
+                    command.addAll(List.of(options));
+                    List<Value> page = connection.call(command.toArray()).elements();
+                    cursor = page.get(0).text();
+                    pages.accept(
+                            page.get(1).elements().stream()
+                                    .map(LiveRedisImportSource::bytes)
+                                    .toList(),
+                            number);
+                } while (!cursor.equals("0"));
+            }
+        }
+
+        private List<Value> slotRanges() {
+            return ask("CLUSTER", "SLOTS").map(Value::elements).orElse(List.of());
+        }
+
         /** Empty if the server refuses the command. */
         Optional<Value> ask(Object... words) {
             return unlessRefused(() -> connection.call(words));
@@ -47,6 +103,8 @@ final class RedisNodeConnections implements AutoCloseable {
 
     private final Map<ServerAddress, Node> nodes = new TreeMap<>(Comparator.comparing(ServerAddress::toString));
     private final Node[] bySlot = new Node[HashSlots.SLOTS];
+    private final ServerAddress seed;
+    private final Set<String> layout;
 
     /** @param connect opens a connection and logs in */
     RedisNodeConnections(ServerAddress first, Function<ServerAddress, CliRespConnection> connect) {
@@ -54,16 +112,16 @@ final class RedisNodeConnections implements AutoCloseable {
         // On a connection of its own, because a member does not forward the commands of a client that has asked for
         // slots.
         try (CliRespConnection asking = connect.apply(first)) {
-            ranges = new Node(asking)
-                    .ask("CLUSTER", "SLOTS")
-                    .map(Value::elements)
-                    .orElse(List.of());
+            ranges = new Node(first, asking).slotRanges();
         }
         boolean isSingle =
                 ranges.stream().map(range -> primary(range, first)).distinct().count() < 2;
+        seed = first;
+        layout = layout(ranges, isSingle);
         try {
             for (Value range : isSingle ? List.<Value>of() : ranges) {
-                Node node = nodes.computeIfAbsent(primary(range, first), address -> new Node(connect.apply(address)));
+                Node node = nodes.computeIfAbsent(
+                        primary(range, first), address -> new Node(address, connect.apply(address)));
                 List<Value> bounds = range.elements();
                 Arrays.fill(
                         bySlot,
@@ -72,12 +130,23 @@ final class RedisNodeConnections implements AutoCloseable {
                         node);
             }
             if (isSingle) {
-                nodes.put(first, new Node(connect.apply(first)));
+                nodes.put(first, new Node(first, connect.apply(first)));
             }
         } catch (RuntimeException failed) {
             close();
             throw failed;
         }
+    }
+
+    private Set<String> layout(List<Value> ranges, boolean isSingle) {
+        return ranges.stream()
+                .map(range -> range.elements().subList(0, 2) + (isSingle ? "" : " " + primary(range, seed)))
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether slots have moved, or have another primary. Afterwards a member of Synap forwards no commands. */
+    boolean haveSlotsMoved(Node asked) {
+        return !layout.isEmpty() && !layout.equals(layout(asked.slotRanges(), nodes.size() == 1));
     }
 
     private static ServerAddress primary(Value range, ServerAddress first) {

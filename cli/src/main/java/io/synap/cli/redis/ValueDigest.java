@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 /** Tells whether two values have the same content. Deadlines and other times do not count. Confined to its owner. */
 final class ValueDigest implements Consumer<RdbValueElement> {
 
-    private final MessageDigest hash;
+    private final MessageDigest hash = sha256();
     private long sum;
     private long rank;
     private boolean isIncomplete;
 
-    ValueDigest() {
+    static MessageDigest sha256() {
         try {
-            hash = MessageDigest.getInstance("SHA-256");
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException impossible) {
             throw new IllegalStateException(impossible);
         }

@@ -133,6 +133,53 @@ public final class CliRespConnection implements AutoCloseable {
         }
     }
 
+    /** Receives a line of any kind but an error, such as the start of a replication stream. Empty lines are skipped. */
+    public String receiveLine() {
+        try {
+            out.flush();
+            String line = line();
+            while (line.isEmpty()) {
+                line = line();
+            }
+            if (line.startsWith("-")) {
+                throw errorOf(line.substring(1));
+            }
+            return line;
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
+    /** Receives up to {@code length} bytes as they are; returns how many, or 0 if none arrive in time. */
+    public int receiveBytes(byte[] target, int length, Duration wait) {
+        try {
+            int usual = socket.getSoTimeout();
+            socket.setSoTimeout((int) wait.toMillis());
+            int read;
+            try {
+                read = in.read(target, 0, length);
+            } catch (SocketTimeoutException none) {
+                read = 0;
+            }
+            if (read < 0) {
+                throw new EOFException();
+            }
+            socket.setSoTimeout(usual);
+            return read;
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
+    /** Sends the commands that are buffered. */
+    public void flush() {
+        try {
+            out.flush();
+        } catch (IOException failed) {
+            throw lost(failed);
+        }
+    }
+
     private final class Bulk extends InputStream {
         private long left;
 

@@ -30,6 +30,11 @@ public record RoomInfo(
         RoomSettings settings) {
     /** Whether its name is reserved for the server's own data. An audit log with another name is not recognized. */
     public boolean internal() {
+        return isInternal(room);
+    }
+
+    /** As {@link #internal}, for the name of a room. */
+    public static boolean isInternal(String room) {
         return room.startsWith("{logs}:") || room.startsWith("synap-audit");
     }
 

@@ -12,7 +12,7 @@ public final class DumpPayloadWriter {
     private final RdbOutput out = new RdbOutput();
     private final boolean hasFieldDeadlines;
     private @Nullable RdbStreamWriter stream;
-    private int counter;
+    private RdbOutput.@Nullable Counter counter;
 
     /** @param hasFieldDeadlines whether it is a hash in which a field has a deadline */
     public DumpPayloadWriter(boolean hasFieldDeadlines) {
@@ -53,11 +53,11 @@ public final class DumpPayloadWriter {
     }
 
     private void next(int type, byte[] first) {
-        if (out.size() == 0) {
+        if (counter == null) {
             out.write(type);
             counter = out.counter();
         }
-        out.increment(counter);
+        counter.value++;
         out.string(first);
     }
 
@@ -73,10 +73,18 @@ public final class DumpPayloadWriter {
         return out.size();
     }
 
-    public byte[] finish() {
+    RdbOutput output() {
+        return out;
+    }
+
+    void endValue() {
         if (stream != null) {
             stream.endGroup();
         }
+    }
+
+    public byte[] finish() {
+        endValue();
         return out.sealed(hasFieldDeadlines ? RdbDumpPayload.VERSION_OF_VALKEY : RdbDumpPayload.VERSION);
     }
 }

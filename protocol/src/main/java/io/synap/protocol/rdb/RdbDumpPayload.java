@@ -25,12 +25,19 @@ public final class RdbDumpPayload {
     /** That of Redis 8.8. */
     private static final int VERSION_MAX = 14;
 
-    private static final int END_BYTES = 10;
+    static final int END_BYTES = 10;
 
     private RdbDumpPayload() {}
 
     static boolean isKnown(long version) {
         return (version >= 0 && version <= VERSION_MAX) || version == VERSION_OF_VALKEY;
+    }
+
+    /** Whether a payload has a hash in a format with deadlines of fields. */
+    public static boolean hasFieldDeadlines(byte[] payload) {
+        return payload[0] == RdbTypes.HASH_OF_VALKEY
+                || payload[0] == RdbTypes.HASH_WITH_DEADLINES
+                || payload[0] == RdbTypes.HASH_LISTPACK_WITH_DEADLINES;
     }
 
     /** Whether the remaining bytes end with a known version and the right checksum. */

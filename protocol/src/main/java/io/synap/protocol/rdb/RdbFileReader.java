@@ -31,10 +31,10 @@ public final class RdbFileReader {
     private static final int FREQUENCY = 249;
     private static final int PROPERTY = 250;
     private static final int DATABASE_SIZES = 251;
-    private static final int DEADLINE_MILLIS = 252;
+    static final int DEADLINE_MILLIS = 252;
     private static final int DEADLINE_SECONDS = 253;
-    private static final int DATABASE = 254;
-    private static final int END_OF_FILE = 255;
+    static final int DATABASE = 254;
+    static final int END_OF_FILE = 255;
 
     /** The EOF mark that a primary appends, which redis-cli cannot remove from its standard output. */
     private static final int END_MARK_BYTES = 40;

@@ -3,7 +3,9 @@ package io.synap.protocol.rdb;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** Writes the numbers and strings of RDB to memory. Confined to its owner. */
@@ -14,6 +16,19 @@ final class RdbOutput extends ByteArrayOutputStream {
 
     /** The space for the end of a payload, so that the buffer of a large string is not doubled for it. */
     private static final int SPARE_BYTES = 64;
+
+    /** A count of four bytes, with the highest byte first. */
+    static final class Counter {
+        final long position;
+        int value;
+
+        private Counter(long position) {
+            this.position = position;
+        }
+    }
+
+    private final List<Counter> counters = new ArrayList<>();
+    private long drained;
 
     void littleEndian(long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
@@ -38,16 +53,24 @@ final class RdbOutput extends ByteArrayOutputStream {
         }
     }
 
-    /** Writes a count of 0, and returns its place for {@link #increment}. */
-    int counter() {
+    /** Reserves the space for a count that is not known yet. */
+    Counter counter() {
         write(0x80);
+        counters.add(new Counter(drained + count));
         bigEndian(0, 4);
-        return count - 4;
+        return counters.getLast();
     }
 
-    void increment(int counter) {
-        ByteBuffer bytes = ByteBuffer.wrap(buf);
-        bytes.putInt(counter, bytes.getInt(counter) + 1);
+    List<Counter> counters() {
+        return counters;
+    }
+
+    /** Removes the bytes that were written so far. The caller must fill in the {@link #counters}. */
+    byte[] drain() {
+        byte[] bytes = toByteArray();
+        drained += count;
+        reset();
+        return bytes;
     }
 
     void string(byte[] string) {
@@ -73,6 +96,7 @@ final class RdbOutput extends ByteArrayOutputStream {
 
     /** Ends a payload. */
     byte[] sealed(int version) {
+        counters.forEach(each -> ByteBuffer.wrap(buf).putInt((int) each.position, each.value));
         littleEndian(version, 2);
         littleEndian(Crc64.update(0, ByteBuffer.wrap(buf, 0, count)), 8);
         return toByteArray();

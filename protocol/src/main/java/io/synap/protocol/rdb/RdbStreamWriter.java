@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes one stream as Redis 7.0 does; {@link RdbStreamReader} describes the format. Confined to its owner. */
 final class RdbStreamWriter {
@@ -17,12 +19,12 @@ final class RdbStreamWriter {
     private record Holder(RdbValueElement.Reader reader, List<RdbValueElement.Pending> pending) {}
 
     private final RdbOutput out;
-    private final int nodes;
+    private final RdbOutput.Counter nodes;
     private final List<RdbValueElement.Event> node = new ArrayList<>();
     private long nodeBytes;
     private long events;
     private StreamId first = StreamId.ZERO;
-    private int groups;
+    private RdbOutput.@Nullable Counter groups;
     private boolean isInGroup;
     private final List<Holder> holders = new ArrayList<>();
 
@@ -57,7 +59,7 @@ final class RdbStreamWriter {
     void add(RdbValueElement.Group group) {
         endGroup();
         isInGroup = true;
-        out.increment(groups);
+        Objects.requireNonNull(groups).value++;
         out.string(group.name());
         id(group.last());
         out.number(group.read());
@@ -110,7 +112,7 @@ final class RdbStreamWriter {
         entry(0);
         node.forEach(event -> entries(event, base, usual));
 
-        out.increment(nodes);
+        nodes.value++;
         out.number(2 * Long.BYTES);
         rawId(base);
         int size = Integer.BYTES + Short.BYTES + entries.size() + 1;

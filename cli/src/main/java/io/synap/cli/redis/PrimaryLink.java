@@ -1,0 +1,195 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.resp.CliRespConnection;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replication connection to one primary. It copies the snapshot and the command stream into spools, and continues with a
+ * partial resync after a disconnect. One thread calls {@link #run}; the other methods are thread-safe.
+ *
+ * <p>It announces no port and always acknowledges offset 0. So Sentinel and FAILOVER never promote it, and WAIT never counts it
+ * for a write: the source's clients cannot fail over to this copy.
+ */
+final class PrimaryLink implements AutoCloseable {
+
+    /** The interval of acknowledgements and of attempts to reconnect. */
+    private static final Duration TICK = Duration.ofMillis(250);
+
+    /** The default of {@code repl-timeout}. A primary sends PING every 10 seconds. */
+    private static final Duration SILENCE_MAX = Duration.ofMinutes(1);
+
+    private static final int BUFFER_BYTES = 64 * 1024;
+    private static final String DISKLESS = "$EOF:";
+
+    final ReplicationSpool snapshot;
+    final ReplicationSpool commands;
+
+    private final ServerAddress address;
+    private final RedisFollower.Settings settings;
+    private final CliOutput output;
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+    private final Semaphore closing = new Semaphore(0);
+    private long received;
+    private long acknowledgedAt = System.nanoTime() - TICK.toNanos();
+    private volatile @Nullable CliRespConnection open;
+    private volatile String replicationId = "";
+    private volatile long snapshotOffset;
+    private volatile boolean isClosed;
+
+    PrimaryLink(ServerAddress address, RedisFollower.Settings settings, CliOutput output) {
+        this.address = address;
+        this.settings = settings;
+        this.output = output;
+        long half = Math.ceilDiv(settings.spoolBytesMax(), 2);
+        snapshot = new ReplicationSpool(settings.spoolFolder(), half);
+        commands = new ReplicationSpool(settings.spoolFolder(), half);
+    }
+
+    /** The history that the offsets belong to. */
+    String replicationId() {
+        return replicationId;
+    }
+
+    /** The offset at which the command stream starts. It is known before the first byte of the snapshot. */
+    long snapshotOffset() {
+        return snapshotOffset;
+    }
+
+    /** Ends only with an exception, also after {@link #close}. */
+    void run() throws IOException, InterruptedException {
+        CliRespConnection primary;
+        try {
+            primary = connect();
+            String[] reply = resync(primary, "?", -1);
+            replicationId = reply[1];
+            received = Long.parseLong(reply[2]);
+            snapshotOffset = received;
+            receiveSnapshot(primary);
+        } catch (SynapClientException failure) {
+            throw new FollowException(
+                    "Redis at " + address + " did not send its snapshot: " + failure.code() + " " + failure.detail(),
+                    failure);
+        }
+        while (!isClosed) {
+            try {
+                receiveCommands(primary);
+            } catch (SynapClientException lost) {
+                primary.close();
+                primary = reconnect(lost);
+            }
+        }
+    }
+
+    private CliRespConnection connect() throws EOFException {
+        CliRespConnection primary = settings.source().apply(address);
+        open = primary;
+        if (isClosed) {
+            primary.close();
+            throw new EOFException();
+        }
+        return primary;
+    }
+
+    private static String[] resync(CliRespConnection primary, String id, long offset) {
+        var _ = primary.call("REPLCONF", "capa", "eof", "capa", "psync2");
+        // Valkey sends hash field TTLs only to a replica of this version. Redis does not know the option.
+        var _ = RedisNodeConnections.unlessRefused(() -> primary.call("REPLCONF", "version", "9.0.0"));
+        primary.send(List.of("PSYNC", id, offset));
+        return primary.receiveLine().split(" ", -1);
+    }
+
+    /** A snapshot from disk starts with its length. A diskless one starts and ends with the same random mark. */
+    private void receiveSnapshot(CliRespConnection primary) throws IOException {
+        String head = primary.receiveLine();
+        boolean isDiskless = head.startsWith(DISKLESS);
+        String mark = isDiskless ? head.substring(DISKLESS.length()) : "";
+        long left = isDiskless ? Long.MAX_VALUE : Long.parseLong(head.substring(1));
+        String tail = "";
+        while (left > 0 && !(isDiskless && tail.equals(mark))) {
+            int read = primary.receiveBytes(buffer, (int) Math.min(buffer.length, left), settings.deadline());
+            if (read == 0) {
+                throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
+            }
+            left -= read;
+            int last = Math.min(read, mark.length());
+            tail += new String(buffer, read - last, last, StandardCharsets.ISO_8859_1);
+            tail = tail.substring(Math.max(0, tail.length() - mark.length()));
+            for (ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read); bytes.hasRemaining(); ) {
+                snapshot.offer(bytes, TICK);
+            }
+        }
+        snapshot.finish();
+    }
+
+    private void receiveCommands(CliRespConnection primary) throws IOException {
+        long heardAt = System.nanoTime();
+        while (System.nanoTime() - heardAt < SILENCE_MAX.toNanos()) {
+            acknowledge(primary);
+            ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, primary.receiveBytes(buffer, buffer.length, TICK));
+            while (bytes.hasRemaining()) {
+                int before = bytes.position();
+                commands.offer(bytes, TICK);
+                received += bytes.position() - before;
+                heardAt = System.nanoTime();
+                acknowledge(primary);
+            }
+        }
+        throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
+    }
+
+    /** It also answers REPLCONF GETACK, since the offset is always the same. */
+    private void acknowledge(CliRespConnection primary) {
+        if (System.nanoTime() - acknowledgedAt >= TICK.toNanos()) {
+            primary.send(List.of("REPLCONF", "ACK", 0));
+            primary.flush();
+            acknowledgedAt = System.nanoTime();
+        }
+    }
+
+    /** The stream continues with the byte after the last one in the spool, so no command is applied twice. */
+    private CliRespConnection reconnect(SynapClientException lost) throws IOException, InterruptedException {
+        SynapClientException last = lost;
+        long start = System.nanoTime();
+        while (!closing.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS)
+                && System.nanoTime() - start < settings.deadline().toNanos()) {
+            try {
+                CliRespConnection primary = connect();
+                String[] reply = resync(primary, replicationId, received + 1);
+                if (!reply[0].equals("+CONTINUE")) {
+                    throw new FollowException("Redis at " + address + " cannot continue at offset " + received
+                            + ": it has restarted, or its repl-backlog-size is too small for the interruption");
+                }
+                replicationId = reply.length > 1 ? reply[1] : replicationId;
+                output.note("reconnected to " + address + " with a partial resync at offset " + received);
+                return primary;
+            } catch (SynapClientException failure) {
+                last = failure;
+                Objects.requireNonNull(open).close();
+            }
+        }
+        throw new FollowException("the connection to Redis at " + address + " is lost: " + last.detail(), last);
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        closing.release();
+        Optional.ofNullable(open).ifPresent(CliRespConnection::close);
+        snapshot.close();
+        commands.close();
+    }
+}

@@ -1,0 +1,102 @@
+package io.synap.cli.redis;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** A command in the replication stream. Its words can be replaced. Confined to one thread. */
+record PropagatedCommand(List<byte[]> words, long bytes) {
+
+    private static final long BYTES_MAX = RedisImportSource.STRING_BYTES_MAX + (1L << 20);
+    private static final int DIGITS_MAX = 10;
+
+    /** Reads an array of bulk strings, the only form that a primary sends. */
+    static PropagatedCommand read(InputStream in) throws IOException {
+        long count = length(in, '*');
+        long bytes = headBytes(count);
+        List<byte[]> words = new ArrayList<>();
+        for (long i = 0; i < count; i++) {
+            long length = length(in, '$');
+            bytes += headBytes(length) + length + 2;
+            if (bytes > BYTES_MAX) {
+                throw new FollowException("Redis has executed a command of more than " + BYTES_MAX + " bytes");
+            }
+            byte[] word = new byte[(int) length];
+            if (in.readNBytes(word, 0, word.length) < length || in.read() != '\r' || in.read() != '\n') {
+                throw malformed();
+            }
+            words.add(word);
+        }
+        return new PropagatedCommand(words, bytes);
+    }
+
+    private static long length(InputStream in, char kind) throws IOException {
+        if (in.read() != kind) {
+            throw malformed();
+        }
+        long length = 0;
+        int next = in.read();
+        for (int digits = 0; next >= '0' && next <= '9' && digits < DIGITS_MAX; digits++) {
+            length = 10 * length + next - '0';
+            next = in.read();
+        }
+        if (next != '\r' || in.read() != '\n') {
+            throw malformed();
+        }
+        return length;
+    }
+
+    private static int headBytes(long number) {
+        return Long.toString(number).length() + 3;
+    }
+
+    private static FollowException malformed() {
+        return new FollowException("the replication stream is not in the Redis protocol");
+    }
+
+    String name() {
+        return word(0);
+    }
+
+    /** In upper case; empty if there is no such word. */
+    String word(int index) {
+        return index < words.size()
+                ? new String(words.get(index), StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT)
+                : "";
+    }
+
+    long number(int index) {
+        return Long.parseLong(word(index));
+    }
+
+    void set(int index, Object word) {
+        words.set(index, ascii(word));
+    }
+
+    static byte[] ascii(Object word) {
+        return word.toString().getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** The first key; for a command without keys, another word. */
+    byte[] key() {
+        int index = switch (name()) {
+            case "XGROUP", "BITOP", "MSETEX" -> 2;
+            default -> 1;
+        };
+        return words.get(Math.min(index, words.size() - 1));
+    }
+
+    /** A primary replaces approximate trimming with its exact result, but keeps LIMIT, which only a replica accepts then. */
+    void removeTrimLimit() {
+        int at = word(2).equals("NOMKSTREAM") ? 3 : 2;
+        if (word(at).matches("MAXLEN|MINID") && word(at + 1).equals("=")) {
+            at += word(at + 3).equals("NOMKSTREAM") ? 4 : 3;
+            if (word(at).equals("LIMIT")) {
+                words.subList(at, at + 2).clear();
+            }
+        }
+    }
+}

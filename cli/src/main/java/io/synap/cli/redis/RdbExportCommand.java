@@ -1,0 +1,94 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.command.CliCommand;
+import io.synap.cli.command.CliInvocation;
+import io.synap.cli.command.CliParameter;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.output.ProgressBar;
+import io.synap.cli.resp.ConfigAndSlowlogCliCommands;
+import io.synap.protocol.rdb.RdbFileWriter;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+
+/** The command {@code export}. Stateless. */
+public final class RdbExportCommand {
+
+    private static final CliParameter<Path> FILE =
+            CliParameter.file("FILE", "", "The RDB file. It is replaced when the export is complete.");
+
+    private RdbExportCommand() {}
+
+    public static CliCommand command() {
+        return new CliCommand(
+                        "export",
+                        "Write all keys and functions to an RDB file for Valkey or Redis. Exit code 1 if a key was"
+                                + " skipped.",
+                        FILE,
+                        ConfigAndSlowlogCliCommands.ADDRESS)
+                .runs(RdbExportCommand::run);
+    }
+
+    private static int run(CliInvocation run) throws IOException {
+        Path file = run.get(FILE).toAbsolutePath();
+        Path folder = file.resolveSibling(".");
+        if (run.get(FILE).toString().equals("-")
+                || (Files.exists(file) && !Files.isRegularFile(file))
+                || !Files.isDirectory(folder)
+                || !Files.isWritable(folder)) {
+            throw new IllegalArgumentException("'" + run.get(FILE) + "' is not a file in a writable directory");
+        }
+        try (RedisNodeConnections nodes = RedisImportCommand.connect(run, ConfigAndSlowlogCliCommands.address(run))) {
+            Path partial = Files.createTempFile(folder, "synap-export-", ".tmp");
+            partial.toFile().deleteOnExit();
+            try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                RdbFileWriter writer = new RdbFileWriter(channel);
+                String before = WriteCounter.read(nodes);
+                RdbExporter exporter = export(nodes, writer, folder, run.output());
+                WriteCounter.Change change = WriteCounter.compare(before, WriteCounter.read(nodes));
+                if (nodes.haveSlotsMoved(nodes.first())) {
+                    throw new IOException("a shard has migrated during the export, so keys can be missing; repeat it");
+                }
+                writer.finish();
+                Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+                return report(exporter, writer, change, run.output());
+            } finally {
+                Files.deleteIfExists(partial);
+            }
+        }
+    }
+
+    private static RdbExporter export(RedisNodeConnections nodes, RdbFileWriter writer, Path folder, CliOutput output) {
+        try (KeyFingerprints seen = new KeyFingerprints(folder);
+                ProgressBar progress = output.progress("export", 0)) {
+            RdbExporter exporter = new RdbExporter(writer, seen, progress);
+            exporter.export(nodes);
+            return exporter;
+        }
+    }
+
+    private static int report(RdbExporter exporter, RdbFileWriter file, WriteCounter.Change change, CliOutput output) {
+        output.note("an RDB file cannot carry queues, the settings and offsets of topics, the settings of rooms, users,"
+                + " and the server's own rooms (" + exporter.internalRooms() + ")");
+        if (change == WriteCounter.Change.WRITES) {
+            output.note("the server executed writes during the export, so the file is not a point-in-time snapshot");
+        }
+        CliResultBuilder results = new CliResultBuilder()
+                .number("exported", exporter.results.imported)
+                .number("libraries", exporter.results.libraries)
+                .number("bytes", file.size())
+                .text("needs", file.needsValkey() ? "Valkey 9" : "Redis 7.0 or Valkey")
+                .text(
+                        "changed",
+                        switch (change) {
+                            case NONE -> "no";
+                            case UNKNOWN -> "unknown";
+                            case WRITES -> "yes";
+                        });
+        return exporter.results.print(results, output);
+    }
+}

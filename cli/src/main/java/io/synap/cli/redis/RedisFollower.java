@@ -1,0 +1,343 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.command.ExitCodes;
+import io.synap.cli.command.ServerAddress;
+import io.synap.cli.output.CliOutput;
+import io.synap.cli.output.CliResultBuilder;
+import io.synap.cli.redis.RedisNodeConnections.Node;
+import io.synap.cli.resp.CliRespConnection;
+import io.synap.client.error.ClientFault;
+import io.synap.client.error.SynapClientException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of {@code import redis --follow}. Each primary has a thread that receives and one that applies. The calling thread
+ * polls the offsets, shows the lag, and decides whether the copy is complete. Confined to that thread.
+ */
+final class RedisFollower {
+
+    /**
+     * @param source opens a connection to a primary
+     * @param synap opens connections to all shard groups
+     * @param deadline how long a primary may be unreachable
+     */
+    record Settings(
+            Function<ServerAddress, CliRespConnection> source,
+            Supplier<RedisNodeConnections> synap,
+            Path spoolFolder,
+            long spoolBytesMax,
+            Duration deadline) {}
+
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** The source has no writers if it has executed no write for this long. */
+    private static final Duration QUIET = Duration.ofSeconds(1);
+
+    private static final Duration STATUS_INTERVAL = Duration.ofSeconds(2);
+    private static final int VERSION_MIN = 7;
+
+    private interface Work {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private final RedisNodeConnections source;
+    private final Settings settings;
+    private final CliOutput output;
+    private final SuspendedExpiry expiry = new SuspendedExpiry();
+    private final List<FollowedPrimary> primaries = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private long writes;
+    private long writtenAt = System.nanoTime();
+    private long shownAt = System.nanoTime();
+    private boolean wasSafe;
+
+    RedisFollower(RedisNodeConnections source, Settings settings, CliOutput output) {
+        this.source = source;
+        this.settings = settings;
+        this.output = output;
+    }
+
+    /** Follows until it is stopped or fails, prints the report, and returns the exit code. */
+    int run() {
+        source.all().forEach(RedisFollower::checkPrimary);
+        String problem;
+        try (RedisNodeConnections synap = settings.synap().get();
+                StopRequests stops = new StopRequests()) {
+            checkEmpty(synap);
+            try {
+                start();
+                follow(synap, stops);
+                var _ = RedisImportTarget.of(synap, true).sync();
+                problem = "";
+            } catch (FollowException | SynapClientException | UncheckedIOException stopped) {
+                problem = explain(stopped);
+            } finally {
+                stop();
+            }
+        }
+        return report(problem, restoreDeadlines());
+    }
+
+    private static void checkPrimary(Node node) {
+        try {
+            String version = node.info("server").getOrDefault("redis_version", "0.");
+            if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < VERSION_MIN) {
+                throw new IllegalArgumentException("--follow needs Redis 7.0 or later, or Valkey");
+            }
+            if (!"master".equals(node.info("replication").get("role"))) {
+                throw new IllegalArgumentException(node.address + " is no primary; --follow needs the primary");
+            }
+        } catch (SynapClientException failure) {
+            throw RedisImportCommand.explained(failure, node.address);
+        }
+    }
+
+    /** A key that the source does not have would stay, and would change the results of its commands. */
+    private static void checkEmpty(RedisNodeConnections synap) {
+        for (Node node : synap.all()) {
+            node.scan((names, database) -> {
+                for (byte[] name : names) {
+                    if (!ImportedKey.isInternal(name)) {
+                        throw new IllegalArgumentException("--follow needs an empty Synap, but it has the key "
+                                + new ImportedKey(database, name, 0) + "; FLUSHALL deletes all keys");
+                    }
+                }
+            });
+        }
+    }
+
+    private void start() {
+        for (Node node : source.all()) {
+            Optional<Predicate<byte[]>> ownKeys = source.all().size() == 1
+                    ? Optional.empty()
+                    : Optional.of(key -> source.of(key).equals(node));
+            FollowedPrimary primary = new FollowedPrimary(node, ownKeys, settings, expiry, output);
+            primaries.add(primary);
+            start("synap-follow-receive", primary.link::run);
+            start("synap-follow-apply", () -> primary.applier.run(output));
+        }
+    }
+
+    private void start(String name, Work work) {
+        threads.add(Thread.ofPlatform().name(name).daemon().start(() -> {
+            try {
+                work.run();
+            } catch (IOException | InterruptedException | RuntimeException | Error failed) {
+                failure.compareAndSet(null, failed);
+            }
+        }));
+    }
+
+    /** Returns when Synap has everything that the source has, and a stop was requested. */
+    private void follow(RedisNodeConnections synap, StopRequests stops) {
+        long evicted = evicted(synap);
+        while (stops.count() == 0) {
+            var _ = poll(synap, evicted);
+            stops.await(POLL);
+        }
+        var _ = poll(synap, evicted);
+        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+            throw new FollowException("it was stopped before the snapshot was loaded");
+        }
+        output.note("stopping after the source's present offset; Ctrl-C again stops at once");
+        Map<FollowedPrimary, Long> goals = new HashMap<>();
+        long writesAtGoal = -1;
+        while (!poll(synap, evicted)) {
+            primaries.stream()
+                    .filter(FollowedPrimary::isCurrent)
+                    .forEach(each -> goals.putIfAbsent(each, each.offset()));
+            if (writesAtGoal >= 0 && writes > writesAtGoal) {
+                throw new FollowException("the source still receives writes");
+            }
+            if (primaries.stream().allMatch(each -> each.applier.applied() >= goals.getOrDefault(each, Long.MAX_VALUE))
+                    && writesAtGoal < 0) {
+                writesAtGoal = writes();
+            }
+            stops.await(POLL);
+            if (stops.count() > 1) {
+                throw new FollowException("it was stopped before it had caught up");
+            }
+        }
+    }
+
+    private long writes() {
+        return primaries.stream().mapToLong(each -> each.applier.writes()).sum();
+    }
+
+    private static long evicted(RedisNodeConnections synap) {
+        return synap.all().stream()
+                .mapToLong(node -> Long.parseLong(node.info("stats").getOrDefault("evicted_keys", "0")))
+                .sum();
+    }
+
+    /** Returns whether it is safe to switch. */
+    private boolean poll(RedisNodeConnections synap, long evicted) {
+        long start = System.nanoTime();
+        for (FollowedPrimary primary : primaries) {
+            primary.poll(node -> {
+                if (source.haveSlotsMoved(node)) {
+                    throw new FollowException("the source cluster has migrated a slot, or has failed over");
+                }
+            });
+        }
+        // A source that expires keys is never idle, so the appliers get some time for the offsets that were just read.
+        while (!isCaughtUp() && System.nanoTime() - start < POLL.toNanos()) {
+            LockSupport.parkNanos(POLL.toNanos() / 20);
+        }
+        boolean isCaughtUp = isCaughtUp();
+        if (writes() != writes) {
+            writes = writes();
+            writtenAt = System.nanoTime();
+        }
+        throwFailure();
+        if (evicted(synap) != evicted) {
+            throw new FollowException("Synap has evicted keys; raise its memory.max");
+        }
+        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+            writtenAt = System.nanoTime();
+        }
+        boolean isSafe = isCaughtUp && start - writtenAt >= QUIET.toNanos();
+        show(isSafe);
+        return isSafe;
+    }
+
+    private boolean isCaughtUp() {
+        return primaries.stream().allMatch(each -> each.isCurrent() && each.applier.applied() >= each.offset());
+    }
+
+    private void throwFailure() {
+        switch (failure.get()) {
+            case null -> {
+                // All threads are running.
+            }
+            case FollowException known -> throw known;
+            case SynapClientException known -> throw known;
+            case UncheckedIOException known -> throw known;
+            case IOException failed -> throw new UncheckedIOException(failed);
+            case Throwable other -> throw new FollowException("this program has failed with " + other, other);
+        }
+    }
+
+    private void show(boolean isSafe) {
+        long lagNanos =
+                primaries.stream().mapToLong(FollowedPrimary::lagNanos).max().orElse(0);
+        if (isSafe == wasSafe && (isSafe || System.nanoTime() - shownAt < STATUS_INTERVAL.toNanos())) {
+            return;
+        }
+        wasSafe = isSafe;
+        shownAt = System.nanoTime();
+        long lagBytes = primaries.stream().mapToLong(FollowedPrimary::lagBytes).sum();
+        output.note(String.format(Locale.ROOT, "lag %,d bytes, %.1f s; %s", lagBytes, lagNanos / 1e9, state(isSafe)));
+    }
+
+    private String state(boolean isSafe) {
+        if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
+            long keys =
+                    primaries.stream().mapToLong(each -> each.applier.keys()).sum();
+            return String.format(Locale.ROOT, "loading the snapshot, %,d keys", keys);
+        }
+        if (!primaries.stream().allMatch(FollowedPrimary::isCurrent)) {
+            return "the source does not answer, so the lag can be greater";
+        }
+        if (!loaded().skipped.isEmpty()) {
+            return "parts of the snapshot were skipped; Ctrl-C lists them";
+        }
+        return isSafe
+                ? "no writes: safe to switch; press Ctrl-C"
+                : String.format(Locale.ROOT, "%,d writes; stop the writers to switch", writes);
+    }
+
+    private RedisImportCheckpoint loaded() {
+        RedisImportCheckpoint all = new RedisImportCheckpoint();
+        primaries.forEach(each -> all.add(each.applier.loaded()));
+        return all;
+    }
+
+    static boolean isDisconnect(SynapClientException failure) {
+        return failure.is(ClientFault.CONNECTION_LOST)
+                || failure.is(ClientFault.DEADLINE_PASSED)
+                || failure.is(ClientFault.NOT_CONNECTED);
+    }
+
+    /** Failures of the source are a {@link FollowException}, so the others are those of Synap and the spool. */
+    private static String explain(RuntimeException stopped) {
+        return switch (stopped) {
+            case SynapClientException lost
+            when isDisconnect(lost) ->
+                "the connection to Synap is lost, so it is unknown which writes it has: " + lost.detail();
+            case SynapClientException refused -> "Synap answers " + refused.code() + " " + refused.detail();
+            case UncheckedIOException failed -> "the spool cannot be used: " + failed.getCause();
+            default -> String.valueOf(stopped.getMessage());
+        };
+    }
+
+    private void stop() {
+        primaries.forEach(FollowedPrimary::close);
+        for (Thread each : threads) {
+            while (each.isAlive()) {
+                LockSupport.parkNanos(POLL.toNanos() / 20);
+                var _ = Thread.interrupted();
+            }
+        }
+    }
+
+    /** Returns why it has failed, or nothing. */
+    private String restoreDeadlines() {
+        if (!expiry.isUsed()) {
+            return "";
+        }
+        output.note("restoring TTLs; if this is interrupted, run 'synap import restore-ttls'");
+        try (RedisNodeConnections synap = settings.synap().get()) {
+            var _ = SuspendedExpiry.restore(synap, expiry.hasFields());
+            var _ = RedisImportTarget.of(synap, true).sync();
+            return "";
+        } catch (SynapClientException failure) {
+            return "keys do not expire until you run 'synap import restore-ttls': " + failure.detail();
+        }
+    }
+
+    private int report(String problem, String deadlineProblem) {
+        RedisImportCheckpoint loaded = loaded();
+        boolean isComplete = problem.isEmpty() && deadlineProblem.isEmpty() && loaded.skipped.isEmpty();
+        CliResultBuilder results = RedisImportCommand.counts(loaded)
+                .number("writes", writes())
+                .number(
+                        "source_offset",
+                        primaries.stream().mapToLong(FollowedPrimary::offset).sum())
+                .number(
+                        "applied_offset",
+                        primaries.stream()
+                                .mapToLong(each -> Math.max(0, each.applier.applied()))
+                                .sum())
+                .flag("complete", isComplete);
+        if (!problem.isEmpty()) {
+            results = results.text("problem", problem);
+        }
+        if (!deadlineProblem.isEmpty()) {
+            results = results.text("ttls", deadlineProblem);
+        }
+        var _ = loaded.print(results, output);
+        if (isComplete) {
+            output.note("everything up to the source's offset is in Synap; switch the clients");
+        } else if (!problem.isEmpty()) {
+            output.note("the copy is incomplete: " + problem + "\ndo not switch; empty Synap and follow again");
+        }
+        return isComplete ? ExitCodes.OK : ExitCodes.NEGATIVE;
+    }
+}

@@ -1,0 +1,41 @@
+package io.synap.cli.redis;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jline.utils.Signals;
+
+/** Counts Ctrl-C, SIGTERM and SIGHUP, which do not end the process while this is open. Confined to the waiting thread. */
+final class StopRequests implements AutoCloseable {
+
+    private final Semaphore signals = new Semaphore(0);
+    private final Map<String, Object> previous = new HashMap<>();
+    private int count;
+
+    StopRequests() {
+        for (String name : List.of("INT", "TERM", "HUP")) {
+            previous.put(name, Signals.register(name, signals::release));
+        }
+    }
+
+    /** Waits for a request, at most for the given time. An interrupt is a request too: the shell sends that. */
+    void await(Duration time) {
+        try {
+            count += signals.tryAcquire(time.toMillis(), TimeUnit.MILLISECONDS) ? 1 : 0;
+        } catch (InterruptedException request) {
+            count++;
+        }
+    }
+
+    int count() {
+        return count;
+    }
+
+    @Override
+    public void close() {
+        previous.forEach(Signals::unregister);
+    }
+}

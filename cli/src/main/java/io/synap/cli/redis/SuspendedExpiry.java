@@ -1,0 +1,199 @@
+package io.synap.cli.redis;
+
+import io.synap.cli.redis.RedisNodeConnections.Node;
+import io.synap.cli.resp.CliRespConnection;
+import io.synap.client.wire.Value;
+import io.synap.protocol.rdb.DumpPayloadWriter;
+import io.synap.protocol.rdb.RdbDumpPayload;
+import io.synap.protocol.rdb.RdbValueElement;
+import java.io.ByteArrayInputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * Keeps keys and hash fields from expiring in Synap while it follows a source. As on a replica, only the source's DEL may remove
+ * them: otherwise a PERSIST, an EXPIRE or a RENAME that arrives late would miss its key. So each deadline is stored about 8,900
+ * years later, and restored at the end. That needs no list of keys, and survives a crash of this program. Thread-safe.
+ */
+final class SuspendedExpiry {
+
+    private static final long SHIFT = 1L << 48;
+
+    /** The source's clock may be ahead by this much. */
+    private static final long CLOCK_SKEW_MILLIS = 1000;
+
+    /** Scripts, so that a deadline which a client has set meanwhile stays. */
+    private static final String SHIFTED = "local shift = " + SHIFT + """
+
+        local function shifted(at) return at >= shift and at < 2 * shift end
+        local function original(at) return string.format('%.0f', at - shift) end
+        """;
+
+    private static final String RESTORE_KEY = SHIFTED + """
+        local at = redis.call('PEXPIRETIME', KEYS[1])
+        return shifted(at) and redis.call('PEXPIREAT', KEYS[1], original(at)) or 0
+        """;
+    private static final String RESTORE_FIELDS = SHIFTED + """
+        if redis.call('TYPE', KEYS[1]).ok ~= 'hash' then return {'0', 0} end
+        local page = redis.call('HSCAN', KEYS[1], ARGV[1], 'COUNT', 500, 'NOVALUES')
+        local count = 0
+        for _, field in ipairs(page[2]) do
+          local at = redis.call('HPEXPIRETIME', KEYS[1], 'FIELDS', 1, field)[1]
+          if shifted(at) then
+            redis.call('HPEXPIREAT', KEYS[1], original(at), 'FIELDS', 1, field)
+            count = count + 1
+          end
+        end
+        return {page[1], count}
+        """;
+
+    private volatile boolean hasKeys;
+    private volatile boolean hasFields;
+
+    boolean isUsed() {
+        return hasKeys || hasFields;
+    }
+
+    boolean hasFields() {
+        return hasFields;
+    }
+
+    /** Keeps the order of deadlines, so that the options GT and LT decide as in the source. */
+    private long shift(long deadline, boolean isOfField) {
+        if (isShifted(deadline)) {
+            throw new FollowException("a TTL ends between the years 10889 and 19809, which --follow reserves");
+        }
+        if (isOfField) {
+            hasFields = true;
+        } else {
+            hasKeys = true;
+        }
+        return deadline < SHIFT ? Math.max(1, deadline) + SHIFT : deadline;
+    }
+
+    private static boolean isShifted(long deadline) {
+        return deadline >= SHIFT && deadline < 2 * SHIFT;
+    }
+
+    /** Whether a deadline that Synap has stored has passed in the source. */
+    static boolean hasPassed(long stored) {
+        return isShifted(stored) && stored - SHIFT <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;
+    }
+
+    /** @param deadline 0 for none */
+    long ofKey(long deadline) {
+        return deadline == 0 ? 0 : shift(deadline, false);
+    }
+
+    RdbValueElement of(RdbValueElement item) {
+        return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline) && deadline != 0
+                ? new RdbValueElement.Field(name, value, shift(deadline, true))
+                : item;
+    }
+
+    /** Shifts the deadlines in a command. Since Redis 7.0 a primary sends them as absolute milliseconds. */
+    void applyTo(PropagatedCommand command) {
+        switch (command.name()) {
+            case "PEXPIREAT" -> command.set(2, shift(command.number(2), false));
+            case "HPEXPIREAT" -> command.set(2, shift(command.number(2), true));
+            case "SET" -> shiftOption(command, 3, false);
+            case "MSETEX" -> shiftOption(command, 2 + 2 * (int) command.number(1), false);
+            case "HSETEX" -> shiftOption(command, 2, true);
+            case "RESTORE" -> shiftPayload(command);
+            case "EXPIRE", "PEXPIRE", "EXPIREAT", "SETEX", "PSETEX", "HEXPIRE", "HPEXPIRE", "HEXPIREAT" ->
+                throw otherForm(command);
+            default -> {
+                // It sets no deadline.
+            }
+        }
+    }
+
+    private static FollowException otherForm(PropagatedCommand command) {
+        return new FollowException("Redis sends the TTL of " + command.name() + " in a form that is not supported");
+    }
+
+    private void shiftOption(PropagatedCommand command, int from, boolean isOfField) {
+        for (int i = from; i < command.words().size() && !command.word(i).equals("FIELDS"); i++) {
+            switch (command.word(i)) {
+                case "PXAT" -> command.set(i + 1, shift(command.number(i + 1), isOfField));
+                case "IFEQ", "IFNE" -> i++;
+                case "EX", "PX", "EXAT" -> throw otherForm(command);
+                default -> {
+                    // Another option, or the number of PXAT.
+                }
+            }
+        }
+    }
+
+    private void shiftPayload(PropagatedCommand restore) {
+        restore.set(2, ofKey(restore.number(2)));
+        byte[] payload = restore.words().get(3);
+        if (RdbDumpPayload.hasFieldDeadlines(payload)) {
+            DumpPayloadWriter shifted = new DumpPayloadWriter(true);
+            RdbDumpPayload.readValue(
+                    new ByteArrayInputStream(payload),
+                    payload.length,
+                    RedisImportSource.STRING_BYTES_MAX,
+                    item -> shifted.add(of(item)));
+            restore.words().set(3, shifted.finish());
+        }
+    }
+
+    /** Restores all shifted deadlines, and returns their number. Clients may use the keys meanwhile. */
+    static long restore(RedisNodeConnections nodes, boolean withFields) {
+        long[] count = {0};
+        // A scan can miss a key that a client renames, so the last pass must find nothing.
+        for (long before = -1; before != count[0]; ) {
+            before = count[0];
+            for (Node node : nodes.all()) {
+                node.scan((names, _) -> count[0] += restoreKeys(node.connection, names));
+                if (withFields) {
+                    node.scan((names, _) -> count[0] += restoreFields(node.connection, names), "TYPE", "hash");
+                }
+            }
+        }
+        return count[0];
+    }
+
+    private static long restoreKeys(CliRespConnection synap, List<byte[]> page) {
+        List<byte[]> names =
+                page.stream().filter(name -> !ImportedKey.isInternal(name)).toList();
+        names.forEach(name -> synap.send(List.of("PEXPIRETIME", name)));
+        List<byte[]> shifted = new ArrayList<>();
+        for (byte[] name : names) {
+            if (isShifted(synap.receive().integer())) {
+                shifted.add(name);
+            }
+        }
+        String script = shifted.isEmpty() ? "" : load(synap, RESTORE_KEY);
+        shifted.forEach(name -> synap.send(List.of("EVALSHA", script, 1, name)));
+        long count = 0;
+        for (int i = 0; i < shifted.size(); i++) {
+            count += synap.receive().integer();
+        }
+        return count;
+    }
+
+    private static long restoreFields(CliRespConnection synap, List<byte[]> names) {
+        String script = names.isEmpty() ? "" : load(synap, RESTORE_FIELDS);
+        Deque<byte[]> sent = new ArrayDeque<>(names);
+        names.forEach(name -> synap.send(List.of("EVALSHA", script, 1, name, 0)));
+        long count = 0;
+        while (!sent.isEmpty()) {
+            byte[] name = sent.removeFirst();
+            List<Value> reply = synap.receive().elements();
+            count += reply.get(1).integer();
+            if (!reply.get(0).text().equals("0")) {
+                synap.send(List.of("EVALSHA", script, 1, name, reply.get(0).text()));
+                sent.addLast(name);
+            }
+        }
+        return count;
+    }
+
+    private static String load(CliRespConnection synap, String script) {
+        return synap.call("SCRIPT", "LOAD", script).text();
+    }
+}

@@ -1,0 +1,52 @@
+package io.synap.cli.redis;
+
+import io.synap.client.error.SynapClientException;
+import java.util.stream.Collectors;
+
+/** Tells from INFO whether servers have executed writes between two readings. Stateless. */
+final class WriteCounter {
+
+    /** The later constant wins if servers differ. */
+    enum Change {
+        NONE,
+        /** The user may not read the counter, or a snapshot has reset it. */
+        UNKNOWN,
+        WRITES
+    }
+
+    private static final String UNREADABLE = "?";
+
+    private WriteCounter() {}
+
+    static String read(RedisNodeConnections nodes) {
+        try {
+            return nodes.all().stream()
+                    .map(node -> node.info("persistence"))
+                    .map(info -> info.get("rdb_changes_since_last_save") + "/" + info.get("rdb_last_save_time") + "-"
+                            + info.get("rdb_saves"))
+                    .collect(Collectors.joining(" "));
+        } catch (SynapClientException failure) {
+            if (!RedisNodeConnections.isRefusal(failure)) {
+                throw failure;
+            }
+            return UNREADABLE;
+        }
+    }
+
+    static Change compare(String before, String after) {
+        if (before.equals(UNREADABLE) || after.equals(UNREADABLE)) {
+            return Change.UNKNOWN;
+        }
+        String[] first = before.split(" ", -1);
+        String[] second = after.split(" ", -1);
+        Change all = Change.NONE;
+        for (int i = 0; i < first.length; i++) {
+            // After a snapshot, a count of 0 says nothing about the time before it.
+            Change one = first[i].equals(second[i])
+                    ? Change.NONE
+                    : second[i].startsWith("0/") ? Change.UNKNOWN : Change.WRITES;
+            all = one.compareTo(all) > 0 ? one : all;
+        }
+        return all;
+    }
+}
