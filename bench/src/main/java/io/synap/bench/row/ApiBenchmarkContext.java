@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
 /** A Synap server, and ways to measure it over its public API. Confined to the measuring thread. */
 public final class ApiBenchmarkContext {
@@ -60,9 +61,18 @@ public final class ApiBenchmarkContext {
 
     /** A row that starts Synap alone, with persistence, and runs the script. */
     public static BenchmarkScenario row(Script script) {
+        return row(_ -> new String[0], script);
+    }
+
+    /** @param settings as {@code path=value}, depending on whether the run is quick */
+    public static BenchmarkScenario row(Function<Boolean, String[]> settings, Script script) {
         return env -> {
             env.assumeStartable();
-            script.run(new ApiBenchmarkContext(env, env.startOurs(BenchPersistenceMode.EVERYSEC)));
+            script.run(new ApiBenchmarkContext(
+                    env,
+                    env.startOurs(
+                            BenchPersistenceMode.EVERYSEC,
+                            settings.apply(env.settings().quick()))));
         };
     }
 

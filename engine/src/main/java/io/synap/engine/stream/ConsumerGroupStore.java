@@ -7,6 +7,7 @@ import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.retry.RedriveJob;
+import io.synap.engine.stream.ConsumerGroupImageCodec.PartlyRestoredGroup;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
@@ -152,6 +153,11 @@ final class ConsumerGroupStore {
             case OperationType.SHARED_PURGE -> deadLetters.purge(group, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         };
+    }
+
+    /** An event for a delivery: with its fields if it is sealed and was {@linkplain ShardHistory#stage staged}. */
+    long staged(long event) {
+        return rooms.runs.fields.staged(event);
     }
 
     private void changed(SharedConsumerGroup group, long protectedBefore) {

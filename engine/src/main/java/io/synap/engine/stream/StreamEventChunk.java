@@ -5,8 +5,10 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
+import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Several hundred consecutive events of a room in one block. Confined to its shard's lock.
@@ -31,7 +33,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** The maximum number of events in a chunk, including removed ones. */
     static final int EVENTS_MAX = 512;
 
-    private static final int HEADER_BYTES = 24;
+    static final int HEADER_BYTES = 24;
     private static final int BLOCK_BYTES_MIN = 192;
     private static final int BLOCK_BYTES_MAX = 32_736;
     private static final int FILLED_BYTES_MAX = BLOCK_BYTES_MAX - HEADER_BYTES;
@@ -70,6 +72,9 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     boolean entangled;
     /** Whether it no longer belongs to its room. */
     boolean dropped;
+    /** The run that it was decoded from, see {@link DecodedChunkCache}; null if it is a part of the state. */
+    @Nullable
+    SealedRun run;
 
     StreamEventChunk(StreamRoom room, long baseOffset, boolean kept) {
         this.room = room;
@@ -98,6 +103,13 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** The logical size: its events, their items in indexes, and the chunk itself. */
     long usedBytes() {
         return OVERHEAD_BYTES + bytes + (long) INDEX_ITEM_BYTES * (causes + keyed);
+    }
+
+    /** The logical size of one of its events. Retention does not count a dead letter, so a sealed one counts without its fields. */
+    long bytesOf(long event) {
+        return kept && StoredStreamEvent.isSealed(event)
+                ? StoredStreamEvent.length(event) + (long) SLOT_BYTES
+                : StoredStreamEvent.bytes(event);
     }
 
     /** The size of everything ever added. */
@@ -227,7 +239,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         used += length;
         filled += length + SLOT_BYTES;
         living += length;
-        bytes += StoredStreamEvent.bytes(event);
+        bytes += bytesOf(event);
         large |= StoredStreamEvent.isLarge(event);
         entangled |= StoredStreamEvent.has(
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
@@ -256,7 +268,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** Removes an existing event by its index. Its references must already be released. */
     void remove(SlabAllocator slab, int at) {
         long event = event(at);
-        bytes -= StoredStreamEvent.bytes(event);
+        bytes -= bytesOf(event);
         living -= StoredStreamEvent.length(event);
         if (at == 0) {
             first++;

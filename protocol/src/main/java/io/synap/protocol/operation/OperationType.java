@@ -97,7 +97,7 @@ public final class OperationType {
     /** Create the copy of a room, without its events and groups. The body is a {@link #ROOM_ITEM}, as in an image. */
     public static final byte ROOM_LOAD = 41;
 
-    /** Add to the copy of a room, in the same record. The body is a chunk, or a shared group with its entries, as in an image. */
+    /** Add to the copy of a room, in the same record. The body is a chunk, a run, or a shared group with its entries, as in an image. */
     public static final byte ROOM_LOAD_PART = 42;
 
     /**
@@ -108,6 +108,15 @@ public final class OperationType {
 
     /** Tells readers of the log that a room has left this name by the {@link #ROOM_MOVE} before it. It only takes a sequence. */
     public static final byte ROOM_LEFT = 44;
+
+    /** Turn a room's oldest chunks that are in memory into a run. */
+    public static final byte ROOM_SEAL = 45;
+
+    /** Replace a run by one without the fields of removed events. */
+    public static final byte ROOM_RESEAL = 46;
+
+    /** Keep the files of runs for a shard that arrives, see {@link ShardControlOperation.Hold}. It is no operation on a room. */
+    public static final byte MOVE_HOLD = 47;
 
     /** The first of the operations on shared groups, see {@link SharedGroupOperation}. */
     public static final byte SHARED_FIRST = 48;
@@ -162,6 +171,8 @@ public final class OperationType {
     public static final byte ROOM_ITEM = 96;
     /** A chunk of a room's events. */
     public static final byte CHUNK_ITEM = 97;
+    /** The outline of a run of sealed events. */
+    public static final byte RUN_ITEM = 98;
     /** A shared group: its description, consumers and progress. */
     public static final byte SHARED_IMAGE = 104;
     /** Events that are pending in a shared group. */
@@ -190,11 +201,21 @@ public final class OperationType {
     /** A part of a large collection. */
     public static final byte TREE_ITEM = 125;
 
+    /** Runs whose files are kept for a shard that arrives. */
+    public static final byte HOLD_ITEM = 126;
+
+    /** The feature level of sealed events. */
+    static final int HISTORY_LEVEL = 7;
+
     private OperationType() {}
 
     /** Whether it belongs to the move of a shard: an operation or an item of an image. */
     public static boolean isOfMoves(byte type) {
-        return (type >= MOVE_PLACE && type <= MOVE_LOAD) || type == PLACEMENT_ITEM || type == PIECE_ITEM;
+        return (type >= MOVE_PLACE && type <= MOVE_LOAD)
+                || type == MOVE_HOLD
+                || type == PLACEMENT_ITEM
+                || type == PIECE_ITEM
+                || type == HOLD_ITEM;
     }
 
     /** Whether it is an operation, so it may be in the log. */
@@ -207,7 +228,10 @@ public final class OperationType {
         boolean second = type == COLLECTION
                 || (type > QUEUE_REMOVE && type < STREAM_FIRST)
                 || (type > ROOM_SET_ID && type < SHARED_FIRST);
-        return second ? 2 : 1;
+        if (!second) {
+            return 1;
+        }
+        return type >= ROOM_SEAL ? HISTORY_LEVEL : 2;
     }
 
     /** Whether it is an operation on keys. */
@@ -232,7 +256,8 @@ public final class OperationType {
 
     /** Whether rooms and their groups execute or restore it. */
     public static boolean isOfStreams(byte type) {
-        return (type >= STREAM_FIRST && type < TOPIC_FIRST) || (type >= STREAM_IMAGE_FIRST && type < TOPIC_IMAGE_FIRST);
+        return (type >= STREAM_FIRST && type < TOPIC_FIRST && type != MOVE_HOLD)
+                || (type >= STREAM_IMAGE_FIRST && type < TOPIC_IMAGE_FIRST);
     }
 
     /** Whether it is an operation on topics or exclusive groups. */

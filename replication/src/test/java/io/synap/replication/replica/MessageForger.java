@@ -57,6 +57,8 @@ final class MessageForger {
                 source.machine(),
                 source.log(),
                 source.snapshots(),
+                source.runs(),
+                source.fullSyncHold(),
                 wrong,
                 source.hashSeed());
     }

@@ -9,6 +9,7 @@ import io.synap.client.room.NewEvent;
 import io.synap.client.room.PublishedEvent;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomInfo;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.Trim;
@@ -48,6 +49,15 @@ public sealed class RoomHandle permits CompactedTable {
     /** Creates the room or changes its settings. Returns whether it was created. */
     public boolean getOrCreate(RoomSettings settings) {
         return rooms.getOrCreate(name, settings);
+    }
+
+    /** As {@link #getOrCreate(RoomSettings)}, with history on disk. That must be {@linkplain ExtensionHistory#isAvailable available}. */
+    public boolean getOrCreate(RoomSettings settings, long memoryBytes) {
+        return rooms.getOrCreate(name, settings, memoryBytes);
+    }
+
+    public RoomHistory history() {
+        return rooms.history(name);
     }
 
     public void deleteIfExists() {

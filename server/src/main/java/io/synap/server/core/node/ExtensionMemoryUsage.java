@@ -2,6 +2,7 @@ package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
 import io.synap.engine.queue.Queue;
+import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.ReservedNames;
@@ -37,7 +38,7 @@ final class ExtensionMemoryUsage {
         JOB_QUEUE,
         JOB_LEDGER,
         PATTERNS,
-        /** Data with a retention by size. */
+        /** Data with a retention by size, or with history on disk. */
         EVICTABLE,
         /** Data that stays until a user or its age removes it. */
         PINNED
@@ -119,7 +120,7 @@ final class ExtensionMemoryUsage {
     ExtensionMemoryUsage(Shard shard) {
         byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
         for (StreamRoom room : shard.streams().after(prefix)) {
-            if (!count(room.name(), room.bytes(), room)) {
+            if (!count(room.name(), room.unsealedBytes() + room.outlineBytes(), room)) {
                 break;
             }
         }
@@ -131,14 +132,21 @@ final class ExtensionMemoryUsage {
     }
 
     static boolean isEvictable(StreamRoom room) {
-        return room.config().bytesMax() > 0 && !room.hasProtectedEvents();
+        return room.config().memoryBytes() > 0 || (room.config().bytesMax() > 0 && !room.hasProtectedEvents());
     }
 
     private boolean count(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
         boolean counts = name.startsWith(ReservedNames.PREFIX);
         if (counts && !name.startsWith(BENCHMARK)) {
-            entry(name, room).add(bytes);
+            Entry entry = entry(name, room);
+            // Sealing frees neither outlines nor less than a run, so many small projects must be refused in the end.
+            long pinned = room == null || room.config().memoryBytes() == 0
+                    ? 0
+                    : Math.min(bytes, room.outlineBytes() + ShardHistory.RUN_BYTES_MIN);
+            entry.add(bytes - pinned);
+            all.bytes.merge(Kind.PINNED, pinned, Long::sum);
+            entry.ofProject.bytes.merge(Kind.PINNED, pinned, Long::sum);
         }
         return counts;
     }

@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.StreamEventCopyBuffer;
@@ -101,7 +102,11 @@ final class CausationTreeSearch implements SlicedReplyWriter {
                 end(out);
                 return true;
             }
-            step(out, path.getLast());
+            try {
+                step(out, path.getLast());
+            } catch (HistoryMissException miss) {
+                return miss.endTurn(step > 0);
+            }
         }
         return false;
     }
@@ -153,7 +158,9 @@ final class CausationTreeSearch implements SlicedReplyWriter {
             }
             ShardStreamStore space = shard.streams();
             store.batch().begin(space, 1, 0);
-            return space.caused(text.address(), text.length(), cause.place, 1, this::take);
+            return store.access()
+                    .historyReader()
+                    .slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
         } finally {
             store.access().close();
         }

@@ -2,6 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SlicedStreamRead {
     private static final int SLICE_EVENTS = 128;
     private static final long SLICE_BYTES = 64 * 1024;
+    private static final int TRANSACTION_SLICE_FACTOR = 64;
 
     /** The events of one room. */
     private static final class Part {
@@ -106,13 +108,12 @@ final class SlicedStreamRead {
             return;
         }
         long began = System.nanoTime();
+        Runnable next;
         try {
             loop.access().tick();
             loop.call().reply().beginSlice();
             connection.client().use(loop.access());
-            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
-                slice(parts.get(position));
-            }
+            next = slices(began);
             awaited = Math.max(awaited, loop.access().takeAwaited());
             connection.gathered(position == parts.size() ? 0 : bytes());
         } catch (SynapException refused) {
@@ -135,9 +136,21 @@ final class SlicedStreamRead {
         }
         nanos += System.nanoTime() - began;
         if (position < parts.size()) {
-            connection.nextSlice(this::turn);
+            connection.nextSlice(next);
         } else {
             finish();
+        }
+    }
+
+    /** Reads until the turn is over or sealed events are missing; returns what starts the next turn. */
+    private Runnable slices(long began) {
+        try {
+            while (position < parts.size() && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS) {
+                slice(parts.get(position));
+            }
+            return this::turn;
+        } catch (HistoryMissException miss) {
+            return () -> miss.whenFree(loop.eventLoop(), this::turn);
         }
     }
 
@@ -147,11 +160,12 @@ final class SlicedStreamRead {
         try {
             StreamRoom room = reader.open(part.room);
             if (room != null && room.epoch() == part.epoch) {
-                int most = (int) Math.min(part.left, SLICE_EVENTS);
+                // A miss loads one slice, and repeats a whole transaction.
+                int factor = room.sealedLength() > 0 && loop.access().isInTransaction() ? TRANSACTION_SLICE_FACTOR : 1;
+                int most = (int) Math.min(part.left, (long) factor * SLICE_EVENTS);
                 reader.resetCount();
-                next = part.back
-                        ? reader.readBack(part.written, room, part.next, part.last, most, SLICE_BYTES)
-                        : reader.read(part.written, room, part.next, part.last, most, SLICE_BYTES);
+                next = reader.readSlice(
+                        part.written, room, part.back, part.next, part.last, most, factor * SLICE_BYTES);
                 part.count += reader.counted();
                 part.left -= reader.counted();
             }
