@@ -9,13 +9,13 @@ import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.PullSubscribeOptions;
 import io.nats.client.PushSubscribeOptions;
-import io.nats.client.impl.ErrorListenerLoggerImpl;
 import io.nats.client.api.AckPolicy;
 import io.nats.client.api.ConsumerConfiguration;
 import io.nats.client.api.PublishAck;
 import io.nats.client.api.RetentionPolicy;
 import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
+import io.nats.client.impl.ErrorListenerLoggerImpl;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.time.Duration;
@@ -167,7 +167,10 @@ public enum JetStreamClient implements BrokerBenchClient {
                 .errorListener(new ErrorListenerLoggerImpl() {
                     @Override
                     public void flowControlProcessed(
-                            Connection connection, JetStreamSubscription subscription, String id, FlowControlSource source) {
+                            Connection connection,
+                            JetStreamSubscription subscription,
+                            String id,
+                            FlowControlSource source) {
                         // That is no error, and it happens every few megabytes.
                     }
                 })

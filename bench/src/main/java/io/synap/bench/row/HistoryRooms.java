@@ -75,7 +75,9 @@ public final class HistoryRooms {
     static void keep(BenchmarkEnvironment env, String id, String title, String server, OperationCost cost) {
         env.versusPeers(id + ".throughput", title, "event/s").add(server, cost.perSecond());
         env.versusPeers(id + ".cpu", title, "µs CPU/event").add(server, cost.serverMicros());
-        env.versusPeers(id + ".generator", title, "µs client CPU/event").unguarded().add(server, cost.generatorMicros());
+        env.versusPeers(id + ".generator", title, "µs client CPU/event")
+                .unguarded()
+                .add(server, cost.generatorMicros());
         env.say(
                 "%-16s %s: %,.0f event/s, %.2f µs CPU; generator %.2f µs CPU",
                 server, title, cost.perSecond(), cost.serverMicros(), cost.generatorMicros());

@@ -9,4 +9,12 @@ final class LibrariesIT {
     void librariesThatWereWrittenForRedisWork() throws Exception {
         CheckoutProcessRunner.withNode("tests/libraries").assertTestsPass();
     }
+
+    @Test
+    @Tag("nightly")
+    void bullMqMovesFromValkeyWithoutLosingAJob() throws Exception {
+        CheckoutProcessRunner.require("valkey-server");
+        String printed = CheckoutProcessRunner.withNode("tests/libraries").run("npm", "run", "migration");
+        System.getLogger(LibrariesIT.class.getName()).log(System.Logger.Level.INFO, printed);
+    }
 }

@@ -2,21 +2,9 @@ package io.synap.server.data.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.synap.cli.CliCommandRegistry;
-import io.synap.cli.command.CliClientCache;
-import io.synap.cli.command.CliContext;
-import io.synap.cli.command.TerminalInfo;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
-import io.synap.server.TestPorts;
-import io.synap.server.cli.RootCliCommand;
-import io.synap.server.config.SynapConfig;
-import io.synap.server.lifecycle.SynapServer;
-import io.synap.server.lifecycle.TestServer;
-import io.synap.server.transport.resp.RawRespConnection;
-import io.synap.server.transport.resp.RedisProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -26,86 +14,32 @@ import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 
 /** {@code synap import redis} from what Redis and Valkey write, into a server with a log. */
-@SuppressWarnings("NullAway.Init") // Each test starts the servers with its own settings.
-final class RedisImportTest {
+final class RedisImportTest extends RedisMigrationFixture {
 
     /** Half of the limit of a value is the size of a piece. */
     private static final String SMALL_PIECES = "limits.value_bytes_max=256kb";
 
     private static final int LARGE_ITEMS = 2000;
-    private static final String LIBRARY = "#!lua name=shop\nredis.register_function('one', function() return 1 end)";
 
-    @TempDir
-    private Path folder;
-
-    private final List<AutoCloseable> opened = new ArrayList<>();
-    private Runnable stop = () -> {};
-    private final int port = TestPorts.free();
-    private RawRespConnection ours;
-    private RawRespConnection theirs;
-
-    @AfterEach
-    void stop() throws Exception {
-        for (AutoCloseable each : opened.reversed()) {
-            each.close();
-        }
-        stopSynap();
-    }
-
-    private <T extends AutoCloseable> T keep(T closeable) {
-        opened.add(closeable);
-        return closeable;
-    }
-
-    private void startSynap(String... settings) throws IOException {
-        List<String> all = new ArrayList<>(List.of(
-                "persistence.dir=" + folder.resolve("data"),
-                "http.port=0",
-                "resp.port=" + port,
-                "metrics.host=false",
-                SMALL_PIECES,
-                "limits.message_bytes_max=64kb"));
-        all.addAll(List.of(settings));
-        SynapServer server = TestServer.start(SynapConfig.load(null, Map.of(), all));
-        stop = server::close;
-        ours = keep(new RawRespConnection(port));
-    }
-
-    private void stopSynap() {
-        stop.run();
-        stop = () -> {};
-    }
-
-    private RedisSampleData startRedis(String program) throws IOException {
-        RedisProcess redis = RedisProcess.start(program, List.of("--dir", folder.toString()));
-        assumeTrue(redis != null, program + " is not installed");
-        theirs = keep(new RawRespConnection(keep(Objects.requireNonNull(redis)).port()));
-        return new RedisSampleData(theirs);
+    @Override
+    void startSynap(String... settings) throws IOException {
+        super.startSynap(Stream.concat(Stream.of(SMALL_PIECES, "limits.message_bytes_max=64kb"), Stream.of(settings))
+                .toArray(String[]::new));
     }
 
     private Path saved() throws IOException {
         assertThat(theirs.call("SAVE")).isEqualTo("+OK\r\n");
         return folder.resolve("dump.rdb");
-    }
-
-    private String url(String login) {
-        return "redis://" + login + "127.0.0.1:" + theirs.port();
     }
 
     private Path state() {
@@ -114,31 +48,12 @@ final class RedisImportTest {
 
     /** What the command prints with single spaces, and its exit code in brackets. */
     private String run(InputStream in, Object... arguments) {
-        ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        String[] words = Stream.concat(
-                        Stream.of("import", "redis", "--resp", "127.0.0.1:" + port, "--state", state()),
-                        Stream.of(arguments))
-                .map(String::valueOf)
-                .toArray(String[]::new);
-        CommandLine line = new CommandLine(new RootCliCommand());
-        try (var context = new CliContext(in, printed, printed, TerminalInfo.NONE, Map.of(), new CliClientCache())) {
-            CliCommandRegistry.addTo(line, context, words);
-            int code = line.execute(words);
-            return printed.toString(StandardCharsets.UTF_8).replaceAll("\\s+", " ") + "[" + code + "]";
-        }
+        Stream<Object> words = Stream.concat(Stream.of("import", "redis", "--state", state()), Stream.of(arguments));
+        return new Running(in, words.toArray()).result();
     }
 
     private String run(Object... arguments) {
         return run(InputStream.nullInputStream(), arguments);
-    }
-
-    private static Map<String, String> content(RawRespConnection of) throws IOException {
-        Map<String, String> all = new TreeMap<>();
-        for (String database : List.of("15", "0")) {
-            of.call("SELECT", database);
-            new RedisSampleData(of).content().forEach((key, value) -> all.put(database + " " + key, value));
-        }
-        return all;
     }
 
     private void assertSameContent() throws IOException {
@@ -336,10 +251,11 @@ final class RedisImportTest {
 
         assertThat(run(url(""))).contains("OOM");
         ours.call("CONFIG", "SET", "maxmemory", "100mb");
+        new RedisSampleData(theirs).run("SET meanwhile 1", "DEL meanwhile");
 
         assertThat(run(url("")))
-                .contains("continuing after")
-                .endsWith("imported 1181 expired 0 libraries 0 skipped 0 [0]");
+                .contains("continuing after", "the copy is stale: Redis received writes", "--follow")
+                .endsWith("imported 1181 expired 0 libraries 0 stale true skipped 0 [0]");
         assertSameContent();
     }
 }

@@ -1,0 +1,117 @@
+package io.synap.server.data.dump;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.cluster.sharding.ShardGroupCluster;
+import io.synap.server.process.FaultProxy;
+import io.synap.server.transport.resp.RawRespConnection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** {@code synap export}, and what Redis and Valkey load from its file. */
+@Tag("ci")
+final class RdbExportTest extends RedisMigrationFixture {
+
+    private String export() {
+        return start("export", folder.resolve("dump.rdb")).result();
+    }
+
+    /** The time of a delivery is exported from its age, and this test's values have only one of 13 digits. */
+    private static Map<String, String> withoutDeliveryTimes(RawRespConnection of) throws IOException {
+        Map<String, String> content = content(of);
+        content.replaceAll((key, value) -> key.endsWith("paged") ? value.replaceAll(":1\\d{12}\r", "") : value);
+        return content;
+    }
+
+    @Test
+    void redisAndValkeyLoadTheFile() throws IOException {
+        startSynap();
+        RedisSampleData synap = new RedisSampleData(ours);
+        synap.addSmall();
+        synap.run("SELECT 15", "SCREATE cold MEMORYBYTES 1");
+        synap.addLarge(2000);
+        for (int i = 1; i <= 600; i++) {
+            synap.run("XADD paged " + i + "-1 f " + "x".repeat(9000), "XADD cold " + i + "-1 f " + "y".repeat(2000));
+        }
+        synap.run("XGROUP CREATE paged g 0", "XGROUP CREATE paged idle $", "XGROUP CREATECONSUMER paged g bob");
+        synap.run("XREADGROUP GROUP g ann COUNT 5 STREAMS paged >", "XDEL paged 2-1 600-1", "EXPIRE paged 9000");
+        ours.call("EVAL", "for i = 1, 2000 do redis.call('SET', 'k' .. i, i) end", "0");
+        ours.call("FUNCTION", "LOAD", LIBRARY);
+
+        assertThat(export())
+                .contains("needs Redis 7.0 or Valkey", "cannot carry queues")
+                .endsWith("skipped 0 [0]");
+        startRedis("redis-server", "--sanitize-dump-payload", "yes");
+        RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));
+        assertThat(theirs.call("FCALL", "one", "0")).isEqualTo(":1\r\n");
+
+        // Valkey 9 refuses the stream field of 16,378 bytes only in RESTORE.
+        synap.run("HPEXPIREAT hash " + RedisSampleData.DEADLINE + " FIELDS 1 a");
+        assertThat(export()).contains("needs Valkey 9").endsWith("skipped 0 [0]");
+        startRedis("valkey-server");
+        RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));
+        assertThat(theirs.call("HPEXPIRETIME", "hash", "FIELDS", "1", "a")).contains(RedisSampleData.DEADLINE);
+    }
+
+    @Test
+    void failedExportKeepsTheOldFile() throws IOException {
+        startSynap();
+        Path file = Files.writeString(folder.resolve("dump.rdb"), "old");
+        new RedisSampleData(ours).addLarge(2000);
+        FaultProxy proxy = keep(new FaultProxy(port));
+        proxy.cutAfter(400_000);
+        port = Integer.parseInt(proxy.endpoint().replace("127.0.0.1:", ""));
+
+        assertThat(export()).endsWith("[5]");
+        assertThat(file).hasContent("old");
+        assertThat(folder).isDirectoryNotContaining("glob:**.tmp");
+        assertThat(start("export", folder).result()).endsWith("[2]");
+    }
+
+    @Test
+    @Tag("nightly")
+    void collectionsAboveTheLimitOfDumpAreReadInPages() throws IOException {
+        startSynap("memory.max=4gb");
+        int items = (int) (Runtime.getRuntime().maxMemory() / 5 / 100_000);
+        String padding = "x".repeat(100_000);
+        RedisSampleData synap = new RedisSampleData(ours);
+        for (int i = 0; i < items; i++) {
+            synap.run("RPUSH l " + i + padding, "HSET h f" + i + " " + padding);
+            synap.run("SADD e " + i + padding, "ZADD z " + i + ".5 " + i + padding);
+        }
+        synap.run("HPEXPIREAT h " + RedisSampleData.DEADLINE + " FIELDS 1 f7");
+        assertThat(ours.call("DUMP", "l")).startsWith("-");
+
+        assertThat(export()).contains("exported 4").endsWith("skipped 0 [0]");
+        startRedis("valkey-server");
+        for (String query : List.of(
+                "LLEN l",
+                "LINDEX l -1",
+                "SCARD e",
+                "ZCARD z",
+                "ZRANGE z 9 9 WITHSCORES",
+                "HLEN h",
+                "HPEXPIRETIME h FIELDS 2 f7 f8")) {
+            assertThat(theirs.call(query.split(" ", -1)).equals(ours.call(query.split(" ", -1))))
+                    .as(query)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void allShardGroupsAreExported() throws IOException {
+        ShardGroupCluster groups = startShardGroups();
+        groups.call(1, "SET", "a", "1");
+        groups.call(2, "SET", "b", "2");
+
+        assertThat(export()).contains("exported 2").endsWith("[0]");
+        startRedis("valkey-server");
+        assertThat(RedisSampleData.strings(theirs.call("MGET", "a", "b"))).containsExactly("1", "2");
+    }
+}

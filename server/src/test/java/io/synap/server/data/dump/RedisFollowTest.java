@@ -1,0 +1,272 @@
+package io.synap.server.data.dump;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.Eventually;
+import io.synap.server.TestPorts;
+import io.synap.server.cluster.sharding.ShardGroupCluster;
+import io.synap.server.core.tls.TestCertificateAuthority;
+import io.synap.server.process.FaultProxy;
+import io.synap.server.transport.resp.RawRespConnection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code synap import redis --follow} from Redis and Valkey. */
+@Tag("ci")
+final class RedisFollowTest extends RedisMigrationFixture {
+
+    private static final String COMPLETE = "complete true skipped 0";
+
+    private Running follow(String url, Object... options) {
+        return start(Stream.concat(Stream.of("import", "--follow", url, "--spool", folder), Stream.of(options))
+                .toArray());
+    }
+
+    /** Returns when the command stream is applied. */
+    private Running following(String url, Object... options) throws IOException {
+        Running follow = follow(url, options);
+        theirs.call("SET", "first", "1");
+        Eventually.holds(() -> follow.printed().contains("error")
+                || follow.printed().contains("complete")
+                || ours.call("EXISTS", "first").equals(":1\r\n"));
+        theirs.call("DEL", "first");
+        assertThat(follow.printed()).doesNotContain("error", "complete");
+        Eventually.holds(() -> ours.call("EXISTS", "first").equals(":0\r\n"));
+        return follow;
+    }
+
+    /** A replica does not get the number of events that a group has read, and the servers estimate it differently. */
+    private static Map<String, String> replicated(RawRespConnection of) throws IOException {
+        Map<String, String> content = content(of);
+        content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", ""));
+        return content;
+    }
+
+    private void assertEndsWithSameContent(Running follow) throws IOException {
+        assertThat(follow.stop()).contains(COMPLETE).endsWith("[0]");
+        RedisSampleData.assertSame(replicated(ours), replicated(theirs));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"redis-server, no", "valkey-server, yes"})
+    void randomWritesArrive(String program, String diskless) throws IOException {
+        RedisSampleData redis = startRedis(program, "--repl-diskless-sync", diskless, "--stream-node-max-entries", "2");
+        RandomRedisWrites writes = new RandomRedisWrites(program.startsWith("valkey"));
+        writes.run(theirs, 1000);
+        startSynap();
+
+        // The spool is smaller than the snapshot and the stream.
+        Running follow = follow(url(""), "--spool-max", "6KB");
+        writes.run(theirs, 3000);
+        Eventually.holds(() -> !ours.call("INFO", "keyspace").endsWith("Keyspace\r\n\r\n"));
+        theirs.call("FUNCTION", "LOAD", LIBRARY);
+        redis.run("SELECT 0", "FLUSHDB", "SWAPDB 0 15");
+        writes.run(theirs, 6000);
+        redis.run("SELECT 0");
+        redis.addSmall();
+        follow.await("safe to switch");
+
+        assertEndsWithSameContent(follow);
+        assertThat(ours.call("FCALL", "one", "0")).isEqualTo(":1\r\n");
+        for (int i = 0; program.startsWith("valkey") && i < 6; i++) {
+            String[] deadlines = {"HPEXPIRETIME", "h" + i, "FIELDS", "6", "f0", "f1", "f2", "f3", "f4", "f5"};
+            assertThat(ours.call(deadlines)).isEqualTo(theirs.call(deadlines));
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void otherKindsOfSnapshotWork() throws Exception {
+        randomWritesArrive("redis-server", "yes");
+        ours.call("FLUSHALL");
+        stopSynap();
+        randomWritesArrive("valkey-server", "no");
+    }
+
+    @Test
+    void lateCommandsFindTheirKeysAndNoneIsAppliedTwice() throws IOException {
+        RedisSampleData redis = startRedis("valkey-server");
+        startSynap();
+        FaultProxy proxy = keep(new FaultProxy(theirs.port()));
+        Running follow = following("redis://" + proxy.endpoint());
+
+        proxy.stall(FaultProxy.From.SERVER);
+        redis.run("MULTI", "SET a 1 PX 50", "PERSIST a", "SET b 1 PX 50", "INCR b", "EXPIRE b 9000");
+        redis.run("HSETEX h PX 50 FIELDS 1 f 1", "HPERSIST h FIELDS 1 f", "SET gone 1 PX 60", "EXEC");
+        Eventually.holds(() -> theirs.call("EXISTS", "gone").equals(":0\r\n"));
+        proxy.heal();
+        for (int i = 0; i < 300; i++) {
+            redis.run("MULTI", "INCR n", "RPUSH l " + i, "EXEC");
+            if (i % 100 == 50) {
+                proxy.reset();
+            }
+        }
+        follow.await("partial resync");
+
+        // No failover can promote the copy, so it must not count as a replica.
+        Eventually.holds(() -> ours.call("GET", "n").contains("300"));
+        assertThat(theirs.call("WAIT", "1", "600")).isEqualTo(":0\r\n");
+        assertThat(theirs.call("INFO", "replication")).contains(",port=0,state=online,offset=0,");
+        assertEndsWithSameContent(follow);
+    }
+
+    @Test
+    void whatWouldDivergeEndsTheImport() throws IOException {
+        RedisSampleData redis = startRedis("redis-server", "--databases", "20", "--repl-backlog-size", "16kb");
+        startSynap("limits.message_bytes_max=64kb");
+
+        redis.run("SET ttl 1 PXAT " + RedisSampleData.DEADLINE);
+        Running follow = following(url(""));
+        redis.run("XADD events * f " + "x".repeat(70_000));
+        assertThat(follow.result())
+                .contains("complete false", "Synap refuses XADD events")
+                .endsWith("[1]");
+        assertThat(ours.call("PEXPIRETIME", "ttl")).contains(RedisSampleData.DEADLINE);
+        assertThat(follow(url("")).result()).contains("needs an empty Synap").endsWith("[2]");
+
+        redis.run("FLUSHALL");
+        ours.call("FLUSHALL");
+        follow = following(url(""));
+        redis.run("SELECT 16", "SET far 1", "FLUSHALL", "SELECT 0");
+        assertThat(follow.result()).contains("Synap has no database 16").endsWith("[1]");
+
+        follow = following(url(""));
+        redis.run("MULTI", "CLIENT KILL TYPE replica", "SET long " + "x".repeat(100_000), "EXEC");
+        for (int i = 0; i < 100 && !follow.printed().contains("complete"); i++) {
+            redis.run("CLIENT KILL TYPE replica", "SET long " + "x".repeat(100_000));
+        }
+        assertThat(follow.result()).contains("cannot continue at offset").endsWith("[1]");
+
+        redis.run("FLUSHALL");
+        ours.call("FLUSHALL");
+        redis.run("SET ttl 1 PXAT " + RedisSampleData.DEADLINE);
+        follow = following(url(""));
+        stopSynap();
+        assertThat(follow.result())
+                .contains("the connection to Synap is lost", "restore-ttls")
+                .endsWith("[1]");
+        startSynap();
+        assertThat(start("import", "restore-ttls").result()).isEqualTo("restored 1 [0]");
+        assertThat(ours.call("PEXPIRETIME", "ttl")).contains(RedisSampleData.DEADLINE);
+    }
+
+    @Test
+    @Tag("nightly")
+    void writersPreventTheSwitchButExpiryDoesNot() throws IOException {
+        startRedis("valkey-server");
+        startSynap();
+        Running writing = following(url(""));
+        Eventually.holds(
+                () -> theirs.call("INCR", "n").isEmpty() || writing.printed().contains("stop the writers"));
+        writing.close();
+        Eventually.holds(
+                () -> theirs.call("INCR", "n").isEmpty() || writing.printed().contains("complete"));
+        assertThat(writing.result())
+                .contains("the source still receives writes")
+                .endsWith("[1]");
+
+        ours.call("FLUSHALL");
+        theirs.call("EVAL", "for i = 1, 20000 do redis.call('SET', 'k' .. i, 1, 'PX', 10 * i) end", "0");
+        Running expiring = follow(url(""));
+        expiring.await("safe to switch");
+        assertThat(expiring.stop()).contains(COMPLETE);
+        assertThat(theirs.call("EXISTS", "k20000")).isEqualTo(":1\r\n");
+    }
+
+    @Test
+    @Tag("nightly")
+    void burstsLargeKeysAndPayloadsArrive() throws IOException {
+        RedisSampleData redis = startRedis("valkey-server", "--client-output-buffer-limit", "replica 32mb 0 0");
+        theirs.call("EVAL", "for i = 1, 500000 do redis.call('ZADD', 'scores', i, 'm' .. i) end", "0");
+        redis.run("HSETEX h PXAT " + RedisSampleData.DEADLINE + " FIELDS 1 f 1", "PEXPIRE scores 900000");
+        startSynap();
+        Running follow = follow(url(""));
+        for (int i = 0; i < 100; i++) {
+            theirs.call("EVAL", "for i = 1, 5000 do redis.call('SET', ARGV[1] .. ':' .. i, i) end", "0", "" + i);
+        }
+        Eventually.holds(() -> ours.call("EXISTS", "scores").equals(":1\r\n"));
+        theirs.call("EVAL", "redis.call('RESTORE', 'copy', 900000, redis.call('DUMP', 'h'))", "0");
+        assertThat(follow.stop()).contains(COMPLETE);
+
+        for (String query : List.of(
+                "DBSIZE", "ZCARD scores", "PEXPIRETIME scores", "PEXPIRETIME copy", "HPEXPIRETIME copy FIELDS 1 f")) {
+            assertThat(ours.call(query.split(" ", -1))).isEqualTo(theirs.call(query.split(" ", -1)));
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void tlsAndAclWork() throws Exception {
+        TestCertificateAuthority authority = new TestCertificateAuthority(folder);
+        authority.issue("redis", Duration.ofDays(1), "127.0.0.1");
+        int secure = TestPorts.free();
+        Path certificate = authority.file("redis.crt");
+        Path key = authority.file("redis.key");
+        String options = "--tls-port %s --tls-cert-file %s --tls-key-file %s --tls-ca-cert-file %s"
+                .formatted(secure, certificate, key, authority.authority());
+        RedisSampleData redis = startRedis("redis-server", options.split(" ", -1));
+        redis.run("ACL SETUSER ann on >secret +info +replconf");
+        startSynap();
+        String url = "rediss://ann:secret@127.0.0.1:" + secure;
+        Object[] tls = {"--source-cacert", authority.authority(), "--source-cert", certificate, "--source-cert-key", key
+        };
+
+        assertThat(follow(url, tls).result()).contains("NOPERM", "psync").endsWith("[1]");
+        redis.run("ACL SETUSER ann +psync");
+        Running follow = following(url, tls);
+        follow.await("safe to switch");
+        redis.addSmall();
+        assertEndsWithSameContent(follow);
+    }
+
+    @Test
+    @Tag("nightly")
+    void eachPrimaryOfAClusterIsFollowedIntoShardGroups() throws IOException {
+        List<RawRespConnection> nodes = new ArrayList<>();
+        String bus = "";
+        for (String slots : List.of("0 8191", "8192 16383")) {
+            bus = "" + TestPorts.free();
+            startRedis("valkey-server", "--cluster-enabled", "yes", "--cluster-port", bus, "--cluster-config-file", bus)
+                    .run("CLUSTER ADDSLOTSRANGE " + slots);
+            nodes.add(theirs);
+        }
+        RedisSampleData ofB = new RedisSampleData(nodes.get(0));
+        RedisSampleData ofA = new RedisSampleData(nodes.get(1));
+        ofB.run("CLUSTER MEET 127.0.0.1 " + theirs.port() + " " + bus);
+        for (RawRespConnection node : nodes) {
+            Eventually.holds(() -> node.call("CLUSTER", "INFO").contains("cluster_state:ok"));
+        }
+        ofA.run("SET {a}old 1");
+        ofB.run("SET {b}old 1 PXAT " + RedisSampleData.DEADLINE);
+        ShardGroupCluster groups = startShardGroups();
+
+        Running follow = follow(url(""));
+        follow.await("safe to switch");
+        ofA.run("FLUSHALL", "MULTI", "INCR {a}n", "INCR {a}n", "EXEC");
+        ofB.run("XGROUP CREATE {b}events g $ MKSTREAM");
+        for (RawRespConnection node : nodes) {
+            node.call("FUNCTION", "LOAD", LIBRARY);
+        }
+        assertThat(follow.stop()).contains(COMPLETE);
+        assertThat(groups.call(1, "MGET", "{a}old", "{a}n")).asString().isEqualTo("[null, 2]");
+        assertThat(groups.call(2, "PEXPIRETIME", "{b}old")).asString().isEqualTo(RedisSampleData.DEADLINE);
+        assertThat(groups.call(2, "TYPE", "{b}events")).isEqualTo("stream");
+
+        groups.call(1, "FLUSHALL");
+        groups.call(2, "FLUSHALL");
+        follow = follow(url(""));
+        follow.await("safe to switch");
+        String owner = RedisSampleData.strings(theirs.call("CLUSTER", "MYID")).getFirst();
+        ofA.run("CLUSTER SETSLOT 0 NODE " + owner);
+        assertThat(follow.result()).contains("has migrated a slot").endsWith("[1]");
+    }
+}
