@@ -100,6 +100,10 @@ final class RedisFollower {
             if (Integer.parseInt(version.substring(0, version.indexOf('.'))) < VERSION_MIN) {
                 throw new IllegalArgumentException("--follow needs Redis 7.0 or later, or Valkey");
             }
+            if ("1".equals(node.info("cluster").get("cluster_enabled"))
+                    && node.ask("CLUSTER", "SLOTS").isEmpty()) {
+                throw new IllegalArgumentException("the user of Redis needs +cluster|slots to find all primaries");
+            }
             if (!"master".equals(node.info("replication").get("role"))) {
                 throw new IllegalArgumentException(node.address + " is no primary; --follow needs the primary");
             }
@@ -336,7 +340,7 @@ final class RedisFollower {
         if (isComplete) {
             output.note("everything up to the source's offset is in Synap; switch the clients");
         } else if (!problem.isEmpty()) {
-            output.note("the copy is incomplete: " + problem + "\ndo not switch; empty Synap and follow again");
+            output.note("the copy is incomplete, so do not switch; empty Synap and follow again");
         }
         return isComplete ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }

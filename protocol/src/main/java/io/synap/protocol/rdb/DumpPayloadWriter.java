@@ -11,12 +11,19 @@ public final class DumpPayloadWriter {
 
     private final RdbOutput out = new RdbOutput();
     private final boolean hasFieldDeadlines;
+    private final boolean prefersValkey;
     private @Nullable RdbStreamWriter stream;
     private RdbOutput.@Nullable Counter counter;
 
     /** @param hasFieldDeadlines whether it is a hash in which a field has a deadline */
     public DumpPayloadWriter(boolean hasFieldDeadlines) {
+        this(hasFieldDeadlines, false);
+    }
+
+    /** @param prefersValkey see {@link RdbStreamWriter} */
+    DumpPayloadWriter(boolean hasFieldDeadlines, boolean prefersValkey) {
         this.hasFieldDeadlines = hasFieldDeadlines;
+        this.prefersValkey = prefersValkey;
     }
 
     public static byte[] of(List<RdbValueElement> items) {
@@ -63,7 +70,7 @@ public final class DumpPayloadWriter {
 
     private RdbStreamWriter stream() {
         if (stream == null) {
-            stream = new RdbStreamWriter(out);
+            stream = new RdbStreamWriter(out, prefersValkey);
         }
         return stream;
     }
@@ -75,6 +82,10 @@ public final class DumpPayloadWriter {
 
     RdbOutput output() {
         return out;
+    }
+
+    boolean hasStreamOfValkey() {
+        return stream != null && stream.needsValkey();
     }
 
     void endValue() {

@@ -1,7 +1,9 @@
 package io.synap.protocol.rdb;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -9,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * Writes an RDB file without holding a value in memory. It has the version of Redis 7.0, or that of Valkey 9 if a field of a
- * hash has a deadline. Confined to its owner. Every method throws {@link UncheckedIOException} if the file fails.
+ * Writes an RDB file without holding a value in memory. It has the version of Redis 7.0, or that of Valkey 9 if Redis cannot
+ * read a value. Confined to its owner. Every method throws {@link UncheckedIOException} if the file fails.
  */
 public final class RdbFileWriter {
 
@@ -46,7 +48,20 @@ public final class RdbFileWriter {
      */
     public void key(long inDatabase, byte[] name, long deadline, InputStream payload, long length) {
         try {
-            head(inDatabase, name, deadline, payload.read());
+            int type = payload.read();
+            if (type == RdbTypes.STREAM_2) {
+                // The payload has the encoding of Redis, which crashes Valkey 9 for some sizes of a field.
+                InputStream whole =
+                        new SequenceInputStream(new ByteArrayInputStream(new byte[] {(byte) type}), payload);
+                key(
+                        inDatabase,
+                        name,
+                        deadline,
+                        false,
+                        items -> RdbDumpPayload.readValue(whole, length, Integer.MAX_VALUE, items));
+                return;
+            }
+            head(inDatabase, name, deadline, type);
             for (long left = length - 1 - RdbDumpPayload.END_BYTES; left > 0; ) {
                 int read = payload.readNBytes(piece, 0, (int) Math.min(piece.length, left));
                 if (read == 0) {
@@ -71,7 +86,7 @@ public final class RdbFileWriter {
             long deadline,
             boolean hasFieldDeadlines,
             Consumer<Consumer<RdbValueElement>> value) {
-        DumpPayloadWriter items = new DumpPayloadWriter(hasFieldDeadlines);
+        DumpPayloadWriter items = new DumpPayloadWriter(hasFieldDeadlines, true);
         // The position that the type would have if the name did not follow it.
         long[] start = {-1};
         Runnable drain = () -> {
@@ -90,6 +105,7 @@ public final class RdbFileWriter {
             }
         });
         items.endValue();
+        needsValkey |= items.hasStreamOfValkey();
         drain.run();
         flush();
         for (RdbOutput.Counter each : items.output().counters()) {

@@ -30,9 +30,13 @@ final class RdbStreamWriter {
 
     private final RdbOutput entries = new RdbOutput();
     private int entryCount;
+    private final boolean prefersValkey;
+    private boolean needsValkey;
 
-    RdbStreamWriter(RdbOutput out) {
+    /** @param prefersValkey whose encoding an entry gets if Redis and Valkey 9 disagree */
+    RdbStreamWriter(RdbOutput out, boolean prefersValkey) {
         this.out = out;
+        this.prefersValkey = prefersValkey;
         out.write(RdbTypes.STREAM_2);
         nodes = out.counter();
     }
@@ -71,6 +75,10 @@ final class RdbStreamWriter {
 
     void add(RdbValueElement.Pending pending) {
         holders.getLast().pending.add(pending);
+    }
+
+    boolean needsValkey() {
+        return needsValkey;
     }
 
     void endGroup() {
@@ -174,7 +182,9 @@ final class RdbStreamWriter {
     private void endEntry(int start) {
         int size = entries.size() - start;
         // Redis 7.0 expects one byte more for the greatest size of two, three and four bytes.
-        int bytes = RdbPackedReader.sizeBytes(size == 127 ? size : size + 1);
+        int ofRedis = RdbPackedReader.sizeBytes(size == 127 ? size : size + 1);
+        int bytes = prefersValkey ? RdbPackedReader.sizeBytes(size) : ofRedis;
+        needsValkey |= bytes != ofRedis;
         for (int i = 0; i < bytes; i++) {
             entries.write((size >>> (7 * (bytes - 1 - i)) & 0x7f) | (i == 0 ? 0 : 0x80));
         }

@@ -33,6 +33,7 @@ final class RdbExportTest extends RedisMigrationFixture {
         startSynap();
         RedisSampleData synap = new RedisSampleData(ours);
         synap.addSmall();
+        synap.run("XDEL stream 11-90");
         synap.run("SELECT 15", "SCREATE cold MEMORYBYTES 1");
         synap.addLarge(2000);
         for (int i = 1; i <= 600; i++) {
@@ -50,7 +51,9 @@ final class RdbExportTest extends RedisMigrationFixture {
         RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));
         assertThat(theirs.call("FCALL", "one", "0")).isEqualTo(":1\r\n");
 
-        // Valkey 9 refuses the stream field of 16,378 bytes only in RESTORE.
+        // Redis and Valkey 9 disagree about the encoding of a field of this size.
+        synap.run("XADD odd 1-1 f " + "z".repeat(16_378) + " g 1");
+        assertThat(export()).contains("needs Valkey 9");
         synap.run("HPEXPIREAT hash " + RedisSampleData.DEADLINE + " FIELDS 1 a");
         assertThat(export()).contains("needs Valkey 9").endsWith("skipped 0 [0]");
         startRedis("valkey-server");

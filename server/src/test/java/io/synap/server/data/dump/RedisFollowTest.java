@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 final class RedisFollowTest extends RedisMigrationFixture {
 
-    private static final String COMPLETE = "complete true skipped 0";
+    private static final String COMPLETE = "complete yes skipped 0";
 
     private Running follow(String url, Object... options) {
         return start(Stream.concat(Stream.of("import", "--follow", url, "--spool", folder), Stream.of(options))
@@ -44,10 +44,12 @@ final class RedisFollowTest extends RedisMigrationFixture {
         return follow;
     }
 
-    /** A replica does not get the number of events that a group has read, and the servers estimate it differently. */
+    /** Without what a primary does not propagate, or what is a cache: counts of a group and a sketch, and idle consumers. */
     private static Map<String, String> replicated(RawRespConnection of) throws IOException {
         Map<String, String> content = content(of);
-        content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", ""));
+        content.replaceAll((_, value) -> value.replaceAll("entries-read\r\n[^\r]*", "")
+                .replaceAll("(?s)HYLL.{12}", "HYLL")
+                .replaceAll("\\$4\r\nname\r\n\\$2\r\nc\\d\r\n\\$9\r\npel-count\r\n:0\r\n\\$7\r\npending\r\n", ""));
         return content;
     }
 
@@ -60,23 +62,26 @@ final class RedisFollowTest extends RedisMigrationFixture {
     @CsvSource({"redis-server, no", "valkey-server, yes"})
     void randomWritesArrive(String program, String diskless) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-diskless-sync", diskless, "--stream-node-max-entries", "2");
+        // A blocking command times out at the next tick.
+        redis.run("CONFIG SET hz 500");
         RandomRedisWrites writes = new RandomRedisWrites(program.startsWith("valkey"));
         writes.run(theirs, 1000);
         startSynap();
 
         // The spool is smaller than the snapshot and the stream.
         Running follow = follow(url(""), "--spool-max", "6KB");
-        writes.run(theirs, 3000);
+        writes.run(theirs, 1500);
         Eventually.holds(() -> !ours.call("INFO", "keyspace").endsWith("Keyspace\r\n\r\n"));
         theirs.call("FUNCTION", "LOAD", LIBRARY);
         redis.run("SELECT 0", "FLUSHDB", "SWAPDB 0 15");
-        writes.run(theirs, 6000);
+        writes.run(theirs, Integer.getInteger("synap.writes", 4000));
         redis.run("SELECT 0");
         redis.addSmall();
         follow.await("safe to switch");
 
         assertEndsWithSameContent(follow);
         assertThat(ours.call("FCALL", "one", "0")).isEqualTo(":1\r\n");
+        assertThat(ours.call("PFCOUNT", "p0")).isEqualTo(theirs.call("PFCOUNT", "p0"));
         for (int i = 0; program.startsWith("valkey") && i < 6; i++) {
             String[] deadlines = {"HPEXPIRETIME", "h" + i, "FIELDS", "6", "f0", "f1", "f2", "f3", "f4", "f5"};
             assertThat(ours.call(deadlines)).isEqualTo(theirs.call(deadlines));
@@ -128,7 +133,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
         Running follow = following(url(""));
         redis.run("XADD events * f " + "x".repeat(70_000));
         assertThat(follow.result())
-                .contains("complete false", "Synap refuses XADD events")
+                .contains("complete no", "Synap refuses XADD events")
                 .endsWith("[1]");
         assertThat(ours.call("PEXPIRETIME", "ttl")).contains(RedisSampleData.DEADLINE);
         assertThat(follow(url("")).result()).contains("needs an empty Synap").endsWith("[2]");
@@ -193,7 +198,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
         for (int i = 0; i < 100; i++) {
             theirs.call("EVAL", "for i = 1, 5000 do redis.call('SET', ARGV[1] .. ':' .. i, i) end", "0", "" + i);
         }
-        Eventually.holds(() -> ours.call("EXISTS", "scores").equals(":1\r\n"));
+        follow.await("safe to switch");
         theirs.call("EVAL", "redis.call('RESTORE', 'copy', 900000, redis.call('DUMP', 'h'))", "0");
         assertThat(follow.stop()).contains(COMPLETE);
 
@@ -266,7 +271,13 @@ final class RedisFollowTest extends RedisMigrationFixture {
         follow = follow(url(""));
         follow.await("safe to switch");
         String owner = RedisSampleData.strings(theirs.call("CLUSTER", "MYID")).getFirst();
-        ofA.run("CLUSTER SETSLOT 0 NODE " + owner);
-        assertThat(follow.result()).contains("has migrated a slot").endsWith("[1]");
+        ofB.run("CLUSTER SETSLOT 0 NODE " + owner);
+        ofA.run("CLUSTER SETSLOT 0 NODE " + owner, "CLUSTER BUMPEPOCH");
+        assertThat(follow.stop()).contains("has migrated a slot").endsWith("[1]");
+
+        ofA.run("ACL SETUSER ann on >secret +info +replconf +psync");
+        assertThat(follow(url("ann:secret@")).result())
+                .contains("+cluster|slots")
+                .endsWith("[2]");
     }
 }

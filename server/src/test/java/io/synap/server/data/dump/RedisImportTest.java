@@ -255,7 +255,7 @@ final class RedisImportTest extends RedisMigrationFixture {
 
         assertThat(run(url("")))
                 .contains("continuing after", "the copy is stale: Redis received writes", "--follow")
-                .endsWith("imported 1181 expired 0 libraries 0 stale true skipped 0 [0]");
+                .endsWith("imported 1181 expired 0 libraries 0 stale yes skipped 0 [0]");
         assertSameContent();
     }
 }

@@ -1,6 +1,7 @@
 package io.synap.server.data.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
@@ -186,11 +187,12 @@ public final class RedisSampleData {
     /** A failure does not show long values. */
     static void assertSame(Map<String, String> actual, Map<String, String> expected) {
         assertThat(actual.keySet()).isEqualTo(expected.keySet());
-        expected.forEach((key, value) -> {
+        assertSoftly(softly -> expected.forEach((key, value) -> {
             if (value.length() < 10_000) {
-                assertThat(actual.get(key)).as(key).isEqualTo(value);
+                softly.assertThat(actual.get(key)).as(key).isEqualTo(value);
+            } else {
+                softly.assertThat(value.equals(actual.get(key))).as(key).isTrue();
             }
-            assertThat(value.equals(actual.get(key))).as(key).isTrue();
-        });
+        }));
     }
 }
