@@ -165,6 +165,15 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
+    void evictionInSynapEndsTheImport() throws IOException {
+        startRedis("redis-server");
+        startSynap("memory.max=16mb", "memory.policy=allkeys-lru");
+        theirs.call("EVAL", "for i = 1, 200 do redis.call('SETRANGE', 'text:' .. i, 100000, 'x') end", "0");
+
+        assertThat(follow(url("")).result()).contains("Synap has evicted keys").endsWith("[1]");
+    }
+
+    @Test
     @Tag("nightly")
     void writersPreventTheSwitchButExpiryDoesNot() throws IOException {
         startRedis("valkey-server");
