@@ -58,8 +58,14 @@ final class RedisFollowTest extends RedisMigrationFixture {
         RedisSampleData.assertSame(replicated(ours), replicated(theirs));
     }
 
+    @Test
+    void randomWritesOfValkeyArrive() throws IOException {
+        randomWritesArrive("valkey-server", "yes");
+    }
+
     @ParameterizedTest
-    @CsvSource({"redis-server, no", "valkey-server, yes"})
+    @Tag("nightly")
+    @CsvSource({"redis-server, no", "redis-server, yes", "valkey-server, no"})
     void randomWritesArrive(String program, String diskless) throws IOException {
         RedisSampleData redis = startRedis(program, "--repl-diskless-sync", diskless, "--stream-node-max-entries", "2");
         // A blocking command times out at the next tick.
@@ -86,15 +92,6 @@ final class RedisFollowTest extends RedisMigrationFixture {
             String[] deadlines = {"HPEXPIRETIME", "h" + i, "FIELDS", "6", "f0", "f1", "f2", "f3", "f4", "f5"};
             assertThat(ours.call(deadlines)).isEqualTo(theirs.call(deadlines));
         }
-    }
-
-    @Test
-    @Tag("nightly")
-    void otherKindsOfSnapshotWork() throws Exception {
-        randomWritesArrive("redis-server", "yes");
-        ours.call("FLUSHALL");
-        stopSynap();
-        randomWritesArrive("valkey-server", "no");
     }
 
     @Test
@@ -165,6 +162,7 @@ final class RedisFollowTest extends RedisMigrationFixture {
     }
 
     @Test
+    @Tag("nightly")
     void evictionInSynapEndsTheImport() throws IOException {
         startRedis("redis-server");
         startSynap("memory.max=16mb", "memory.policy=allkeys-lru");
