@@ -18,6 +18,9 @@ final class RdbExporter {
     /** Keys of about this size are asked for together. DUMP of a larger room would block its shard for too long. */
     private static final long GROUP_BYTES = 4 << 20;
 
+    /** MEMORY USAGE does not count the events of a room that are on disk. */
+    private static final int DUMP_EVENTS_MAX = 500;
+
     private static final int ATTEMPTS_MAX = 3;
 
     private record Key(ImportedKey key, String type, long bytes) {}
@@ -78,7 +81,7 @@ final class RdbExporter {
                 dump(node.connection, group);
                 bytes = 0;
             }
-            if (each.type.equals("stream") && each.bytes > GROUP_BYTES) {
+            if (each.type.equals("stream") && (each.bytes > GROUP_BYTES || isLong(node, each.key))) {
                 exportInPages(node.connection, each);
             } else {
                 group.add(each);
@@ -92,6 +95,10 @@ final class RdbExporter {
             }
         }
         progress.advance(names.size());
+    }
+
+    private static boolean isLong(Node node, ImportedKey room) {
+        return node.ask("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
     }
 
     private static boolean isRoom(Node node, byte[] name) {

@@ -323,7 +323,9 @@ final class RedisFollower {
                 .number("writes", writes())
                 .number(
                         "source_offset",
-                        primaries.stream().mapToLong(FollowedPrimary::offset).sum())
+                        primaries.stream()
+                                .mapToLong(each -> Math.max(each.offset(), each.applier.applied()))
+                                .sum())
                 .number(
                         "applied_offset",
                         primaries.stream()
