@@ -11,12 +11,19 @@ public final class DumpPayloadWriter {
 
     private final RdbOutput out = new RdbOutput();
     private final boolean hasFieldDeadlines;
+    private final boolean prefersValkey;
     private @Nullable RdbStreamWriter stream;
-    private int counter;
+    private RdbOutput.@Nullable Counter counter;
 
     /** @param hasFieldDeadlines whether it is a hash in which a field has a deadline */
     public DumpPayloadWriter(boolean hasFieldDeadlines) {
+        this(hasFieldDeadlines, false);
+    }
+
+    /** @param prefersValkey see {@link RdbStreamWriter} */
+    DumpPayloadWriter(boolean hasFieldDeadlines, boolean prefersValkey) {
         this.hasFieldDeadlines = hasFieldDeadlines;
+        this.prefersValkey = prefersValkey;
     }
 
     public static byte[] of(List<RdbValueElement> items) {
@@ -53,17 +60,17 @@ public final class DumpPayloadWriter {
     }
 
     private void next(int type, byte[] first) {
-        if (out.size() == 0) {
+        if (counter == null) {
             out.write(type);
             counter = out.counter();
         }
-        out.increment(counter);
+        counter.value++;
         out.string(first);
     }
 
     private RdbStreamWriter stream() {
         if (stream == null) {
-            stream = new RdbStreamWriter(out);
+            stream = new RdbStreamWriter(out, prefersValkey);
         }
         return stream;
     }
@@ -73,10 +80,22 @@ public final class DumpPayloadWriter {
         return out.size();
     }
 
-    public byte[] finish() {
+    RdbOutput output() {
+        return out;
+    }
+
+    boolean hasStreamOfValkey() {
+        return stream != null && stream.needsValkey();
+    }
+
+    void endValue() {
         if (stream != null) {
             stream.endGroup();
         }
+    }
+
+    public byte[] finish() {
+        endValue();
         return out.sealed(hasFieldDeadlines ? RdbDumpPayload.VERSION_OF_VALKEY : RdbDumpPayload.VERSION);
     }
 }

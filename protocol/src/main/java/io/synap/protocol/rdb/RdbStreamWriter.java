@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes one stream as Redis 7.0 does; {@link RdbStreamReader} describes the format. Confined to its owner. */
 final class RdbStreamWriter {
@@ -17,20 +19,24 @@ final class RdbStreamWriter {
     private record Holder(RdbValueElement.Reader reader, List<RdbValueElement.Pending> pending) {}
 
     private final RdbOutput out;
-    private final int nodes;
+    private final RdbOutput.Counter nodes;
     private final List<RdbValueElement.Event> node = new ArrayList<>();
     private long nodeBytes;
     private long events;
     private StreamId first = StreamId.ZERO;
-    private int groups;
+    private RdbOutput.@Nullable Counter groups;
     private boolean isInGroup;
     private final List<Holder> holders = new ArrayList<>();
 
     private final RdbOutput entries = new RdbOutput();
     private int entryCount;
+    private final boolean prefersValkey;
+    private boolean needsValkey;
 
-    RdbStreamWriter(RdbOutput out) {
+    /** @param prefersValkey whose encoding an entry gets if Redis and Valkey 9 disagree */
+    RdbStreamWriter(RdbOutput out, boolean prefersValkey) {
         this.out = out;
+        this.prefersValkey = prefersValkey;
         out.write(RdbTypes.STREAM_2);
         nodes = out.counter();
     }
@@ -57,7 +63,7 @@ final class RdbStreamWriter {
     void add(RdbValueElement.Group group) {
         endGroup();
         isInGroup = true;
-        out.increment(groups);
+        Objects.requireNonNull(groups).value++;
         out.string(group.name());
         id(group.last());
         out.number(group.read());
@@ -69,6 +75,10 @@ final class RdbStreamWriter {
 
     void add(RdbValueElement.Pending pending) {
         holders.getLast().pending.add(pending);
+    }
+
+    boolean needsValkey() {
+        return needsValkey;
     }
 
     void endGroup() {
@@ -110,7 +120,7 @@ final class RdbStreamWriter {
         entry(0);
         node.forEach(event -> entries(event, base, usual));
 
-        out.increment(nodes);
+        nodes.value++;
         out.number(2 * Long.BYTES);
         rawId(base);
         int size = Integer.BYTES + Short.BYTES + entries.size() + 1;
@@ -172,7 +182,9 @@ final class RdbStreamWriter {
     private void endEntry(int start) {
         int size = entries.size() - start;
         // Redis 7.0 expects one byte more for the greatest size of two, three and four bytes.
-        int bytes = RdbPackedReader.sizeBytes(size == 127 ? size : size + 1);
+        int ofRedis = RdbPackedReader.sizeBytes(size == 127 ? size : size + 1);
+        int bytes = prefersValkey ? RdbPackedReader.sizeBytes(size) : ofRedis;
+        needsValkey |= bytes != ofRedis;
         for (int i = 0; i < bytes; i++) {
             entries.write((size >>> (7 * (bytes - 1 - i)) & 0x7f) | (i == 0 ? 0 : 0x80));
         }
