@@ -84,7 +84,7 @@ public final class LargeUploadBenchmark {
                 .path("id")
                 .asText();
         String path = project + "/analyses/" + id;
-        // Its progress can stand still for minutes, while it compares what it has read.
+        // Its progress can stall for minutes, while it compares what it has read.
         long start = System.nanoTime();
         JsonNode analysis = run.api().get(path);
         while (List.of("queued", "running").contains(analysis.path("status").asText())) {

@@ -1,8 +1,6 @@
 package io.synap.cli.redis;
 
-import io.synap.client.room.RoomInfo;
 import io.synap.protocol.operation.BinaryNameEscaper;
-import java.nio.charset.StandardCharsets;
 
 /**
  * A key of the source. Immutable.
@@ -11,11 +9,6 @@ import java.nio.charset.StandardCharsets;
  */
 @SuppressWarnings("ArrayRecordComponent") // Keys are not compared, and nothing changes the array.
 record ImportedKey(long database, byte[] name, long deadline) {
-
-    /** Whether a name is that of one of Synap's own rooms. */
-    static boolean isInternal(byte[] name) {
-        return RoomInfo.isInternal(new String(name, StandardCharsets.ISO_8859_1));
-    }
 
     @Override
     public String toString() {

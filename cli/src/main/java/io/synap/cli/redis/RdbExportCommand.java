@@ -72,8 +72,9 @@ public final class RdbExportCommand {
     }
 
     private static int report(RdbExporter exporter, RdbFileWriter file, WriteCounter.Change change, CliOutput output) {
-        output.note("an RDB file cannot carry queues, the settings and offsets of topics, the settings of rooms, users,"
-                + " and the server's own rooms (" + exporter.internalRooms() + ")");
+        output.note(
+                "an RDB file cannot contain queues, the settings and offsets of topics, the settings of rooms, users,"
+                        + " and the server's own rooms (" + exporter.internalRooms() + ")");
         if (change == WriteCounter.Change.WRITES) {
             output.note("the server executed writes during the export, so the file is not a point-in-time snapshot");
         }

@@ -15,7 +15,7 @@ import java.util.Optional;
 /** Writes the keys and libraries of all shard groups to an RDB file. Confined to one run. */
 final class RdbExporter {
 
-    /** Keys of about this size are asked for together. DUMP of a larger room would block its shard for too long. */
+    /** Keys of about this size are requested in one pipeline. DUMP of a larger room would block its shard for too long. */
     private static final long GROUP_BYTES = 4 << 20;
 
     /** MEMORY USAGE does not count the events of a room that are on disk. */
@@ -67,7 +67,7 @@ final class RdbExporter {
         List<byte[]> names = new ArrayList<>();
         List<byte[]> repeated = new ArrayList<>();
         for (byte[] name : page) {
-            if (ImportedKey.isInternal(name) && isRoom(node, name)) {
+            if (node.isInternalRoom(name)) {
                 internalRooms++;
             } else {
                 // SCAN can repeat a key, and Redis refuses a file that does.
@@ -90,7 +90,7 @@ final class RdbExporter {
         }
         dump(node.connection, group);
         for (byte[] name : repeated) {
-            if (!isRoom(node, name) && node.ask("XINFO", "GROUPS", name).isPresent()) {
+            if (!node.isRoom(name) && node.ask("XINFO", "GROUPS", name).isPresent()) {
                 results.skip("it is a room with the name of a key", new ImportedKey(database, name, 0));
             }
         }
@@ -99,10 +99,6 @@ final class RdbExporter {
 
     private static boolean isLong(Node node, ImportedKey room) {
         return node.ask("XLEN", room.name()).map(Value::integer).orElse(0L) > DUMP_EVENTS_MAX;
-    }
-
-    private static boolean isRoom(Node node, byte[] name) {
-        return node.ask("TYPE", name).map(Value::text).orElse("stream").equals("stream");
     }
 
     private List<Key> describe(CliRespConnection synap, long database, List<byte[]> names) {

@@ -81,8 +81,9 @@ final class RedisFollower {
                 StopRequests stops = new StopRequests()) {
             checkEmpty(synap);
             try {
+                long evicted = evicted(synap);
                 start();
-                follow(synap, stops);
+                follow(synap, stops, evicted);
                 var _ = RedisImportTarget.of(synap, true).sync();
                 problem = "";
             } catch (FollowException | SynapClientException | UncheckedIOException stopped) {
@@ -105,7 +106,7 @@ final class RedisFollower {
                 throw new IllegalArgumentException("the user of Redis needs +cluster|slots to find all primaries");
             }
             if (!"master".equals(node.info("replication").get("role"))) {
-                throw new IllegalArgumentException(node.address + " is no primary; --follow needs the primary");
+                throw new IllegalArgumentException(node.address + " is not a primary; --follow needs the primary");
             }
         } catch (SynapClientException failure) {
             throw RedisImportCommand.explained(failure, node.address);
@@ -117,7 +118,7 @@ final class RedisFollower {
         for (Node node : synap.all()) {
             node.scan((names, database) -> {
                 for (byte[] name : names) {
-                    if (!ImportedKey.isInternal(name)) {
+                    if (!node.isInternalRoom(name)) {
                         throw new IllegalArgumentException("--follow needs an empty Synap, but it has the key "
                                 + new ImportedKey(database, name, 0) + "; FLUSHALL deletes all keys");
                     }
@@ -149,8 +150,7 @@ final class RedisFollower {
     }
 
     /** Returns when Synap has everything that the source has, and a stop was requested. */
-    private void follow(RedisNodeConnections synap, StopRequests stops) {
-        long evicted = evicted(synap);
+    private void follow(RedisNodeConnections synap, StopRequests stops, long evicted) {
         while (stops.count() == 0) {
             var _ = poll(synap, evicted);
             stops.await(POLL);
@@ -159,7 +159,7 @@ final class RedisFollower {
         if (primaries.stream().anyMatch(each -> each.applier.applied() < 0)) {
             throw new FollowException("it was stopped before the snapshot was loaded");
         }
-        output.note("stopping after the source's present offset; Ctrl-C again stops at once");
+        output.note("stopping after the source's current offset; Ctrl-C again stops at once");
         Map<FollowedPrimary, Long> goals = new HashMap<>();
         long writesAtGoal = -1;
         while (!poll(synap, evicted)) {

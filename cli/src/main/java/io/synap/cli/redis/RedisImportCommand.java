@@ -208,6 +208,7 @@ public final class RedisImportCommand {
     private static int restoreDeadlines(CliInvocation run) {
         try (RedisNodeConnections nodes = connect(run, ConfigAndSlowlogCliCommands.address(run))) {
             long restored = SuspendedExpiry.restore(nodes, true);
+            var _ = RedisImportTarget.of(nodes, true).sync();
             run.output()
                     .result(new CliResultBuilder().number("restored", restored).make());
             return ExitCodes.OK;

@@ -3,8 +3,10 @@ package io.synap.cli.redis;
 import io.synap.cli.command.ServerAddress;
 import io.synap.cli.resp.CliRespConnection;
 import io.synap.client.error.SynapClientException;
+import io.synap.client.room.RoomInfo;
 import io.synap.client.wire.Value;
 import io.synap.protocol.HashSlots;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -89,6 +91,16 @@ final class RedisNodeConnections implements AutoCloseable {
                             number);
                 } while (!cursor.equals("0"));
             }
+        }
+
+        /** Whether it is one of Synap's own rooms. Their prefixes are not reserved for other types. */
+        boolean isInternalRoom(byte[] name) {
+            return RoomInfo.isInternal(new String(name, StandardCharsets.ISO_8859_1)) && isRoom(name);
+        }
+
+        /** Also true if the user may not read it. */
+        boolean isRoom(byte[] name) {
+            return ask("TYPE", name).map(Value::text).orElse("stream").equals("stream");
         }
 
         private List<Value> slotRanges() {

@@ -202,7 +202,7 @@ final class ReplicationApplier {
     private void flushOwnKeys(Node node, boolean inAllDatabases, Predicate<byte[]> isOwn) {
         node.scan((page, number) -> {
             List<byte[]> names = page.stream()
-                    .filter(name -> (inAllDatabases || number == database) && !ImportedKey.isInternal(name))
+                    .filter(name -> (inAllDatabases || number == database) && !node.isInternalRoom(name))
                     .filter(isOwn)
                     .toList();
             names.forEach(name -> node.connection.send(List.of("UNLINK", name)));

@@ -148,7 +148,7 @@ final class SuspendedExpiry {
         for (long before = -1; before != count[0]; ) {
             before = count[0];
             for (Node node : nodes.all()) {
-                node.scan((names, _) -> count[0] += restoreKeys(node.connection, names));
+                node.scan((names, _) -> count[0] += restoreKeys(node, names));
                 if (withFields) {
                     node.scan((names, _) -> count[0] += restoreFields(node.connection, names), "TYPE", "hash");
                 }
@@ -157,9 +157,10 @@ final class SuspendedExpiry {
         return count[0];
     }
 
-    private static long restoreKeys(CliRespConnection synap, List<byte[]> page) {
+    private static long restoreKeys(Node node, List<byte[]> page) {
+        CliRespConnection synap = node.connection;
         List<byte[]> names =
-                page.stream().filter(name -> !ImportedKey.isInternal(name)).toList();
+                page.stream().filter(name -> !node.isInternalRoom(name)).toList();
         names.forEach(name -> synap.send(List.of("PEXPIRETIME", name)));
         List<byte[]> shifted = new ArrayList<>();
         for (byte[] name : names) {

@@ -5,7 +5,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name of a run's content: 128 random bits that the leader draws for one operation. So the name means the same bytes on every
+ * The name of a run's content: 128 random bits that the leader generates for one operation. So the name means the same bytes on every
  * copy, and a later leader never reuses it.
  */
 public record RunId(long high, long low) {

@@ -172,7 +172,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         return unwrittenBytes() < UNWRITTEN_BYTES_MAX;
     }
 
-    /** The listener runs on the writer's thread after a file was written or deleted, or a write has failed. */
+    /** The listener runs on any writer thread, also concurrently, after a file was written or deleted, or a write has failed. */
     public void onWritten(Runnable listener) {
         writeListeners.add(listener);
     }

@@ -106,7 +106,7 @@ final class RunFiles {
         }
     }
 
-    /** Reads a whole file, to find damage, or that an operator has put the file back; returns its size. */
+    /** Reads a whole file, to find damage, or that an operator has restored the file; returns its size. */
     long verify(RunId id) throws IOException {
         StoredRun run = table.pin(id);
         try {
@@ -172,7 +172,7 @@ final class RunFiles {
         }
     }
 
-    /** The blocks of a source, with zeros in the erased ranges. A damaged block stays unreadable, and costs no other one. */
+    /** The blocks of a source, with zeros in the erased ranges. A damaged block stays unreadable, and affects no other one. */
     private static final class ErasedBlocks implements RunFileWriter.Blocks, AutoCloseable {
         private final RunFileReader source;
         private final List<RunRange> erased;

@@ -107,8 +107,8 @@ public final class RunFolder {
         return RunFileReader.open(files, path(run), run, length);
     }
 
-    /** An unused name for a file that is being written. */
-    Path temporary(RunId run) throws IOException {
+    /** An unused name for a file that is being written. Synchronized, so that no thread uses the folder before its creation is durable. */
+    synchronized Path temporary(RunId run) throws IOException {
         files.createDirectories(folder);
         return folder.resolve(run + "." + TEMPORARY_FILES.incrementAndGet() + WRITING_SUFFIX);
     }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of all runs: which are unwritten, stored or unreadable, and which may be deleted. Thread-safe; its lock is never held during
- * I/O. It gives a signal when the writer has work or has made progress.
+ * I/O. It signals when the writers have work or have made progress.
  *
- * <p>Each snapshot draws a ticket when it begins. A run that was released before that is neither in the snapshot nor in the log after it.
+ * <p>Each snapshot takes a ticket when it begins. A run that was released before that is neither in the snapshot nor in the log after it.
  * A start can use either of the two listed snapshots, so a file is deleted when it was released before the older one began. The snapshots
  * found at the start have the ticket 0, which keeps all files.
  */

@@ -196,7 +196,7 @@ final class RunWriter {
         return false;
     }
 
-    /** The work of each second. */
+    /** Periodic maintenance, once a second. */
     private void tick() {
         long now = nanos.getAsLong();
         if (now - tickDueNanos < 0) {

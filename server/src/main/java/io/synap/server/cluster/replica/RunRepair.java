@@ -95,7 +95,7 @@ final class RunRepair {
     private CompletionStage<Void> repairForRead(RunId run) {
         WaitingRead read = reads.computeIfAbsent(run, _ -> new WaitingRead());
         if (closed) {
-            failReads("the server stops");
+            failReads("the server is closing");
         }
         thread.wake();
         return read.done;
@@ -248,6 +248,6 @@ final class RunRepair {
             open.close();
         }
         thread.close();
-        failReads("the server stops");
+        failReads("the server is closing");
     }
 }

@@ -65,7 +65,7 @@ final class MigrationFileReceiver implements AutoCloseable {
         boolean isLeaving = in.readBoolean();
         long size = in.readLong();
         long position = in.readLong();
-        // Nobody else can serve a shard that is leaving, so its files may use the reserve.
+        // No other group can serve a shard that is leaving, so its files may use the reserve.
         if (position == 0 && !isLeaving && size > store().spareDiskBytes()) {
             throw noSpace(size);
         }
@@ -111,7 +111,7 @@ final class MigrationFileReceiver implements AutoCloseable {
             }
             IncomingRun open = file;
             if (open == null || !id.equals(run) || open.received() != position) {
-                throw new IOException("it has given up the history file " + id);
+                throw new IOException("it has abandoned the history file " + id);
             }
             boolean continues = false;
             try {

@@ -186,7 +186,7 @@ final class MigrationFileSender {
                 long position = sent;
                 int length = file.read(position, buffer, 0, buffer.length);
                 if (Thread.currentThread().isInterrupted()) {
-                    throw new InterruptedIOException("the move has ended");
+                    throw new InterruptedIOException("the migration has ended");
                 } else if (length <= 0) {
                     throw new IOException(store().path(run) + " is truncated");
                 }

@@ -283,7 +283,7 @@ final class MigrationSource {
     private long hold(List<RunId> runs) throws IOException {
         // A copy of files can outlast a term.
         if (node.role() != ReplicationRole.PRIMARY) {
-            throw new IOException("this server does not lead any more");
+            throw new IOException("this server is not the leader any more");
         }
         step = target.call(MigrationTarget.HOLD, out -> {
                     out.writeInt(index);

@@ -129,7 +129,7 @@ public final class NodeHistory {
         return wanted;
     }
 
-    /** Whether the disk takes another run. */
+    /** Whether another run may be queued for the disk. */
     public boolean canSeal() {
         FileRunStore files = store;
         return files != null && files.unwrittenBytes() < lagBytesMax() && files.hasDiskSpace();
@@ -208,7 +208,7 @@ public final class NodeHistory {
      * what they have read.
      *
      * @param mayWait whether the write would otherwise evict keys or be refused
-     * @throws ShardBusyException if only the speed of the disk is in the way, and the command can be repeated
+     * @throws ShardBusyException if it only has to wait for the disk, and the command can be repeated
      */
     boolean freeMemory(long bytes, boolean mayWait, ShardAccessor access) {
         if (!canFreeMemory()) {

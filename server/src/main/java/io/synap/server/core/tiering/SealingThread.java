@@ -26,7 +26,7 @@ public final class SealingThread implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SealingThread.class);
     private static final long RESEAL_CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    /** While the disk, the log or a script is in the way. */
+    /** While the disk, the log or a script blocks sealing. */
     private static final long RETRY_MILLIS = 100;
 
     /** More than an operation needs in the log. */

@@ -94,7 +94,7 @@ class HistoryLimitsTest {
         }
     }
 
-    /** The first case meets the limit of its lag, the second one that of the memory. */
+    /** The first case meets the limit of its lag, the second one that of the memory. Each writer thread stores a run before it hangs. */
     @ParameterizedTest
     @CsvSource({"1, 64mb", "1000000000, 16mb"})
     void appendsWaitWhileTheWriterOfFilesHangs(long memoryBytes, String memoryMax) throws Exception {
@@ -103,7 +103,7 @@ class HistoryLimitsTest {
             CompletableFuture<Void> disk = new CompletableFuture<>();
             server.store().onWritten(disk::join);
             FutureTask<Boolean> appends = new FutureTask<>(() -> {
-                for (int i = 0; i < 40 * EVENTS_PER_MB; i++) {
+                for (int i = 0; i < 48 * EVENTS_PER_MB; i++) {
                     assertThat(server.redis.call("XADD", "r", "*", "v", value(i)))
                             .isInstanceOf(String.class);
                 }
@@ -121,7 +121,7 @@ class HistoryLimitsTest {
             }
 
             assertThat(appends.get()).isTrue();
-            assertThat(server.redis.call("XLEN", "r")).isEqualTo(40L * EVENTS_PER_MB);
+            assertThat(server.redis.call("XLEN", "r")).isEqualTo(48L * EVENTS_PER_MB);
         }
     }
 

@@ -45,7 +45,7 @@ final class RdbExportTest extends RedisMigrationFixture {
         ours.call("FUNCTION", "LOAD", LIBRARY);
 
         assertThat(export())
-                .contains("needs Redis 7.0 or Valkey", "cannot carry queues")
+                .contains("needs Redis 7.0 or Valkey", "cannot contain queues")
                 .endsWith("skipped 0 [0]");
         startRedis("redis-server", "--sanitize-dump-payload", "yes");
         RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));

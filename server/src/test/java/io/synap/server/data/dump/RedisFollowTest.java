@@ -126,13 +126,16 @@ final class RedisFollowTest extends RedisMigrationFixture {
         RedisSampleData redis = startRedis("redis-server", "--databases", "20", "--repl-backlog-size", "16kb");
         startSynap("limits.message_bytes_max=64kb");
 
-        redis.run("SET ttl 1 PXAT " + RedisSampleData.DEADLINE);
+        // The second name has the prefix of Synap's own rooms.
+        redis.run("SET ttl 1 PXAT " + RedisSampleData.DEADLINE, "SET {logs}:ttl 1 PXAT " + RedisSampleData.DEADLINE);
         Running follow = following(url(""));
         redis.run("XADD events * f " + "x".repeat(70_000));
         assertThat(follow.result())
                 .contains("complete no", "Synap refuses XADD events")
                 .endsWith("[1]");
         assertThat(ours.call("PEXPIRETIME", "ttl")).contains(RedisSampleData.DEADLINE);
+        assertThat(ours.call("PEXPIRETIME", "{logs}:ttl")).contains(RedisSampleData.DEADLINE);
+        ours.call("DEL", "ttl");
         assertThat(follow(url("")).result()).contains("needs an empty Synap").endsWith("[2]");
 
         redis.run("FLUSHALL");

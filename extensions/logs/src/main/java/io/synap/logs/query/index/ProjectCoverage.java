@@ -31,7 +31,7 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                     room.epoch(), first, EpochSequenceNumbers.count(first, room.nextOffset()) - room.length());
         }
 
-        /** False if a crash or a restore can have brought back purged events. Expired ones that return are a gap. */
+        /** False if a crash or a restore can have restored purged events. Expired ones that return are a gap. */
         boolean canBecome(RoomState later) {
             return epoch == later.epoch
                     && (holes == 0 || later.first > first || (later.first == first && later.holes >= holes));
@@ -117,7 +117,7 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
         return new ProjectCoverage(room, slices, List.copyOf(days));
     }
 
-    /** Adds or replaces the slice of its partition. A crash takes back the newest events, so older slices keep one mark. */
+    /** Adds or replaces the slice of its partition. A crash loses the newest events, so older slices keep one mark. */
     ProjectCoverage with(Slice slice) {
         List<Slice> all = new ArrayList<>(without(slice.partition).slices);
         all.add(slice);
