@@ -37,6 +37,7 @@ class RedisPermissionTest {
             Map.entry("XINFO", "STREAM mine"),
             Map.entry("OBJECT", "ENCODING mine"),
             Map.entry("MEMORY", "USAGE mine"),
+            Map.entry("SCONFIGURE", "mine MAXLEN 1"),
             Map.entry("MSETEX", "1 mine v"),
             Map.entry("SINTERCARD", "1 mine"),
             Map.entry("LMPOP", "1 mine LEFT"),

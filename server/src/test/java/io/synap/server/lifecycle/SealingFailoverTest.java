@@ -43,7 +43,7 @@ class SealingFailoverTest {
             for (int i = 1; i <= 4; i++) {
                 assertThat(primary.redis("XADD", "r", i + "-0", "v", LARGE)).isEqualTo(i + "-0");
             }
-            assertThat(primary.redis("SGETORCREATE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
+            assertThat(primary.redis("SCONFIGURE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
             replica.awaitCopyOf(primary);
             assertThat(store(TestServer.node(replica.server())).referenced()).isEmpty();
 

@@ -41,7 +41,7 @@ public final class SealedRoom {
 
     public SealedRoom(String name, Redis leader) {
         this.name = name;
-        Eventually.untilAskingRarely(() -> leader.call("SGETORCREATE", name, "MEMORYBYTES", "1") instanceof String);
+        Eventually.untilAskingRarely(() -> leader.call("SCONFIGURE", name, "MEMORYBYTES", "1") instanceof String);
     }
 
     /** An incompressible value. */

@@ -300,9 +300,12 @@ public final class StreamDescriptors {
                     "stream.get_or_create", "Creates a room, or changes its settings.")
             .variantOf(CREATE_COMMAND)
             .retried(RetrySafety.FREELY)
-            .redis("SGETORCREATE", -2, KeySpec.ONE, DENYOOM)
+            .redis("SGETORCREATE", 2, KeySpec.ONE, DENYOOM)
             .at(CONFIGURE_ROUTE)
             .at(CommandRoute.put("/stream/{room}").compatible());
+    public static final CommandSpec SCONFIGURE = ALL.configure(
+                    "stream.sconfigure", "Creates a room, or changes its retention.")
+            .redisOnly("SCONFIGURE", -4, KeySpec.ONE, DENYOOM);
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
             .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
     public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")

@@ -265,7 +265,7 @@ class HistoryMigrationTest {
 
     /** Appends events in group 1, and waits until they are sealed together. */
     private void sealFile(String room) {
-        assertThat(groups.call(1, "SGETORCREATE", room, "MEMORYBYTES", "1000000000"))
+        assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1000000000"))
                 .isIn("OK", "CREATED", "EXISTS");
         int first = appended.merge(room, RUN_EVENTS, Integer::sum) - RUN_EVENTS;
         for (int number = first; number < first + RUN_EVENTS; number++) {
@@ -273,7 +273,7 @@ class HistoryMigrationTest {
                     .isEqualTo(number + "-1");
         }
         int before = probe(1).store().referenced().size();
-        assertThat(groups.call(1, "SGETORCREATE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
+        assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
         Eventually.until(() -> probe(1).store().referenced().size() > before
                 && probe(1).store().unwrittenBytes() == 0);
     }

@@ -41,7 +41,7 @@ class HistorySettingTest {
         }
         try (HistoryServer server = new HistoryServer(data)) {
             assertThat(server.rooms().history("r").memoryBytesMax()).isEqualTo(4 * MB);
-            assertThat(server.redis.call("SGETORCREATE", "r", "memorybytes", "1000"))
+            assertThat(server.redis.call("SCONFIGURE", "r", "memorybytes", "1000"))
                     .isEqualTo("EXISTS");
             server.awaitMemory("r", MB / 2);
             assertThat(server.node().engine().usedBytes()).isLessThan(2 * MB);
@@ -102,13 +102,13 @@ class HistorySettingTest {
             assertThat(server.redis.call("SCREATE", "r", "MEMORYBYTES"))
                     .asString()
                     .contains("syntax");
-            assertThat(server.redis.call("SGETORCREATE", "r", "MEMORY", "1"))
+            assertThat(server.redis.call("SCONFIGURE", "r", "MEMORY", "1"))
                     .asString()
                     .contains("syntax");
             assertThat(server.redis.call("EXISTS", "r")).isEqualTo(0L);
 
             server.rooms().create("compacted", RoomSettings.unchanged().compactByKey(true));
-            assertThat(server.redis.call("SGETORCREATE", "compacted", "MEMORYBYTES", "5"))
+            assertThat(server.redis.call("SCONFIGURE", "compacted", "MEMORYBYTES", "5"))
                     .asString()
                     .contains("exclude each other");
             var _ = server.redis.call(
@@ -138,7 +138,7 @@ class HistorySettingTest {
             server.append("r", 0, EVENTS_PER_MB);
             server.store().change(new RunStoreOptions(MB, Long.MAX_VALUE / 2));
             Eventually.until(() -> !server.store().hasDiskSpace());
-            var _ = server.redis.call("SGETORCREATE", "r", "MEMORYBYTES", "1");
+            var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");
             var _ = server.redis.call("WATCH", "r");
 
             server.store().change(RunStoreOptions.defaults());

@@ -90,7 +90,7 @@ class HistoryReadsTest extends SealedRoomFixture {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
 
         server.store().change(new RunStoreOptions(0, Long.MAX_VALUE / 2));
-        server.call("SGETORCREATE late MEMORYBYTES 1");
+        server.call("SCONFIGURE late MEMORYBYTES 1");
         server.call("XDEL r 1-0");
         server.call("CONFIG SET notify-keyspace-events KA");
         String cursor = server.ask("GET /changes").at("/metadata/cursor").asText();

@@ -29,7 +29,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The commands of the hivellm/synap-compatible API on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event.
+ * The commands of the hivellm/synap-compatible API on rooms: SCREATE, SGETORCREATE, SREAD, and SPUBLISH with an event. SCONFIGURE
+ * is SGETORCREATE with settings.
  * Payloads are stored as JSON text without a change. Confined to one event loop.
  */
 final class RespCompatStreamCommands {
@@ -57,13 +58,16 @@ final class RespCompatStreamCommands {
                 call.reply().ok();
             }
         });
-        table.add(StreamDescriptors.GET_OR_CREATE, call -> {
-            OperationOutcome outcome = create(call, Mode.EITHER);
-            if (!call.rejected(outcome)) {
-                call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
-            }
-        });
+        table.add(StreamDescriptors.GET_OR_CREATE, this::createOrChange);
+        table.add(StreamDescriptors.SCONFIGURE, this::createOrChange);
         table.add(StreamDescriptors.CONSUME, this::read);
+    }
+
+    private void createOrChange(RespCommandContext call) {
+        OperationOutcome outcome = create(call, Mode.EITHER);
+        if (!call.rejected(outcome)) {
+            call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
+        }
     }
 
     private OperationOutcome create(RespCommandContext call, Mode mode) {
