@@ -110,7 +110,16 @@ sealed interface RedisConfigParameter {
                 new Fixed("latency-monitor-threshold", _ -> "0"),
                 new Fixed("latency-tracking", _ -> "no"),
                 logLevel(),
-                packageLevels(),
+                setting("logging.levels", config -> config.logging().levels()),
+                setting(
+                        "persistence.history.cache_bytes",
+                        config -> config.persistence().history().cacheBytes()),
+                setting(
+                        "persistence.history.disk_reserve_bytes",
+                        config -> config.persistence().history().diskReserveBytes()),
+                setting(
+                        "persistence.history.read_timeout_millis",
+                        config -> config.persistence().history().readTimeoutMillis()),
                 backlog(),
                 replicaRate(),
                 new Fixed("databases", _ -> "" + EncodedOperation.DATABASES),
@@ -199,13 +208,12 @@ sealed interface RedisConfigParameter {
     }
 
     /** Redis has no such parameter, so it has the name of the setting. */
-    private static Live packageLevels() {
-        String path = "logging.levels";
+    private static Live setting(String path, Function<SynapConfig, Object> reader) {
         SettingType type = SettingCatalogue.OF_SYNAP.required(path).type();
         return new Live(
                 path,
                 path,
-                config -> type.write(config.logging().levels()),
+                config -> type.write(reader.apply(config)),
                 UnaryOperator.identity(),
                 "argument must be " + type.allowed());
     }

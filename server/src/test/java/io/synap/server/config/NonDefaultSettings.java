@@ -57,6 +57,7 @@ final class NonDefaultSettings {
         others.put("resp.idle_timeout_seconds", "300");
         others.put("resp.slowlog_slower_than_micros", "-1");
         others.put("resp.slowlog_entries_max", "7");
+        others.put("resp.sentinel_name", "shop");
     }
 
     private static void putRest(Map<String, String> others) {

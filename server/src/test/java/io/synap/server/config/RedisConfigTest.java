@@ -36,6 +36,9 @@ class RedisConfigTest {
                         Map.entry("latency-tracking", "no"),
                         Map.entry("loglevel", "notice"),
                         Map.entry("logging.levels", "{}"),
+                        Map.entry("persistence.history.cache_bytes", "auto"),
+                        Map.entry("persistence.history.disk_reserve_bytes", "auto"),
+                        Map.entry("persistence.history.read_timeout_millis", "10000"),
                         Map.entry("repl-backlog-size", "1073741824"),
                         Map.entry("replication.bytes_per_second_max", "0"),
                         Map.entry("databases", "16"),
@@ -73,6 +76,7 @@ class RedisConfigTest {
         "loglevel, warning, warning",
         "loglevel, nothing, nothing",
         "logging.levels, {io.synap.server.transport.http: debug}, {io.synap.server.transport.http: 'debug'}",
+        "persistence.history.cache_bytes, 8mb, 8mb",
         "databases, 16, 16"
     })
     void settingIsReadBack(String name, String value, String readBack) {
