@@ -52,6 +52,8 @@ final class InternalResourcesTest {
             "persistence.dir=" + folder.resolve("data"),
             "resp.enabled=true",
             "resp.port=0",
+            // History would raise the feature level above that of the grant inspect.
+            "logs.history_memory_bytes=0",
             "jobs.webhook_hosts=[127.0.0.1]"
         };
         server = LogServerFixture.start(settings);
