@@ -373,7 +373,7 @@ class RedisPermissionTest {
             assertThat(other.call("INFO"))
                     .asString()
                     .contains("# Keyspace", "used_memory:")
-                    .doesNotContain("db0", "db11", "evicted_keys", "keyspace_hits", "pubsub_channels");
+                    .doesNotContain("db0:", "db11:", "evicted_keys", "keyspace_hits", "pubsub_channels");
         }
     }
 
