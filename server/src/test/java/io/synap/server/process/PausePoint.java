@@ -32,7 +32,7 @@ enum PausePoint {
     /** The member has checked who leads, and applies a committed entry. */
     APPLY("io/synap/replication/log/CommittedEntryApplier", "apply", Target.EITHER, Trigger.WRITE),
     /** The member has written a snapshot, and waits for the commit of its operations. */
-    SNAPSHOT_WRITE("io/synap/replication/snapshot/Snapshotter", "awaitOperations", Target.LEADER, Trigger.SNAPSHOT),
+    SNAPSHOT_WRITE("io/synap/replication/snapshot/SnapshotLogBarrier", "await", Target.LEADER, Trigger.SNAPSHOT),
     /** The operations of a snapshot are committed, and the member lists it in the manifest. */
     SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "list", Target.EITHER, Trigger.SNAPSHOT),
     /** The full sync has reached an index, and the member continues there as a follower. */
