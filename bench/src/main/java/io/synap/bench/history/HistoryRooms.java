@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** What the rows of the suite {@code history} have in common. Thread-safe, no state. */
+/** Shared setup and measurements of the suite {@code history}. Thread-safe, no state. */
 public final class HistoryRooms {
     /** The {@code memory_bytes} of a room. */
     public static final long MEMORY_BYTES = 16 << 20;

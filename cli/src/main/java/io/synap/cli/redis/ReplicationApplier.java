@@ -44,7 +44,7 @@ final class ReplicationApplier {
     /** The node that has received MULTI. */
     private @Nullable Node transaction;
 
-    /** What the reply to EXEC is passed to, for each of its commands. */
+    /** The reply handlers of the commands that MULTI has queued. */
     private final List<Consumer<Value>> queued = new ArrayList<>();
 
     private volatile long keys;

@@ -140,7 +140,7 @@ public final class Rooms<T> {
                 payload -> payload.get("created").tree().flag());
     }
 
-    /** How much of a room is in memory, and how much on disk. */
+    /** The size of a room in memory and on disk. */
     public CompletionStage<RoomHistory> history(String room) {
         return caller.call(ClientRoomCommands.INFO, of(room), payload -> RoomHistory.read(payload.tree()));
     }

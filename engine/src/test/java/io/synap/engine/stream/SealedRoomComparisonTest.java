@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 final class SealedRoomComparisonTest {
     private static final int ROOMS = 2;
 
-    /** How often the histories reached the cases that matter. */
+    /** Coverage counters of the random histories, by case. */
     private final Map<String, Integer> reached = new TreeMap<>();
 
     @Test

@@ -10,7 +10,7 @@ final class HistoryReclaimPolicy {
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** Keeps the snapshots of a large state below 50 MB a second on average. */
     private static final long PAUSE_NANOS_PER_BYTE = 20;
-    /** How long removed events stay on the disk. The manifest has the times, so restarts do not extend it. */
+    /** The retention time of released files. The manifest has the times, so restarts do not extend it. */
     private static final long AGE_MILLIS_MAX = TimeUnit.HOURS.toMillis(1);
 
     private static final long LARGE_BYTES = 1L << 30;

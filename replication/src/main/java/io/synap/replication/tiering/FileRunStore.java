@@ -177,7 +177,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         writeListeners.add(listener);
     }
 
-    /** What history may still take of the disk, as measured within about a second; negative if it has used the reserve. */
+    /** The free disk space for history, as measured within about a second; negative if it has used the reserve. */
     public long spareDiskBytes() {
         return writer.freeBytes() - options.diskReserveBytes() - 2 * snapshotBytes - unwrittenBytes();
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the store knows about a run. Guarded by the {@link RunTable}; a pin keeps the content and the source unchanged. */
+/** The state of one run in the store. Guarded by the {@link RunTable}; a pin keeps the content and the source unchanged. */
 final class StoredRun {
     static final int UNKNOWN = -1;
 

@@ -6,7 +6,7 @@ import io.synap.logs.parse.LogEntryLevel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What {@link RecordColumnEncoder} and {@link RecordColumnDecoder} share; docs/internals/data-format.md has the format. Stateless. */
+/** The format of {@link RecordColumnEncoder} and {@link RecordColumnDecoder}, see docs/internals/data-format.md. Stateless. */
 final class RecordColumnFormat {
     // Markers in a body. UTF-8 has none of these bytes.
     /** The minutes and seconds of the record's time, as in {@code 07:59}. */

@@ -25,7 +25,7 @@ record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigra
         /** A server has much more disk than memory. */
         private static final int DISK_BYTES_PER_BYTE = 16;
 
-        /** What the planner evens out. */
+        /** The weight that the planner balances. */
         long weight() {
             return bytes + diskBytes / DISK_BYTES_PER_BYTE;
         }

@@ -18,7 +18,7 @@ public final class HistoryLoad implements AutoCloseable {
     private final CompletableFuture<RunStore.Pin> pinned = new CompletableFuture<>();
     private final long timeoutMillis;
 
-    /** How often the request has waited, this time included. */
+    /** The number of loads for the request, including this one. */
     final int attempts;
 
     private boolean isClosed;

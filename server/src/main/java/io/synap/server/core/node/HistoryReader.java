@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * is repeated as a whole, so after its first change a read of sealed events throws NOT_SUPPORTED, whatever the cache holds.
  */
 public final class HistoryReader {
-    /** What one request may pin. */
+    /** The limit of pinned bytes for one request. */
     private static final long BYTES_MAX = 64L << 20;
 
     /** How often one request is repeated. A script can ask for other events each time. */

@@ -44,7 +44,7 @@ final class LogIndexCatalog implements Closeable {
     private static final double BUFFER_MEGABYTES = 16;
     private static final int WRITERS_MAX = 2;
 
-    /** What a commit has for each of its projects. */
+    /** The metadata of one project in a Lucene commit. */
     record StoredSlice(RoomState room, LogIndexCheckpoint checkpoint) {}
 
     private final Path folder;
