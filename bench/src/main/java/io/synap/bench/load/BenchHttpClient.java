@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
@@ -59,6 +60,13 @@ public final class BenchHttpClient {
         return send("PUT", path, content);
     }
 
+    /** Sends a request, and reads its response without parsing it. */
+    public void discard(String method, String path, String content) throws IOException {
+        try (InputStream body = request(method, path, content)) {
+            body.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+
     /** Streams a file as the body of a POST. */
     public JsonNode upload(String path, Path file) throws IOException {
         HttpURLConnection connection = connect(path);
@@ -71,8 +79,14 @@ public final class BenchHttpClient {
         }
     }
 
-    /** While the server answers 429, the request is repeated, as a shipper of logs does. */
     private JsonNode send(String method, String path, String content) throws IOException {
+        try (InputStream body = request(method, path, content)) {
+            return JSON.readTree(body);
+        }
+    }
+
+    /** While the server answers 429, the request is repeated, as a shipper of logs does. */
+    private InputStream request(String method, String path, String content) throws IOException {
         byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
         long start = System.nanoTime();
         while (true) {
@@ -81,9 +95,7 @@ public final class BenchHttpClient {
             connection.setDoOutput(true);
             connection.getOutputStream().write(bytes);
             if (connection.getResponseCode() != BUSY || System.nanoTime() - start > TIMEOUT.toNanos()) {
-                try (InputStream body = body(connection)) {
-                    return JSON.readTree(body);
-                }
+                return body(connection);
             }
             connection.disconnect();
             LockSupport.parkNanos(BUSY_PAUSE.toNanos());

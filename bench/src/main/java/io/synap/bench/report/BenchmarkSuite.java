@@ -49,6 +49,8 @@ public enum BenchmarkSuite {
           log of the last tenth, Redis from the RDB file of SAVE, without a log.
         - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a write-ahead log with an fsync each
           second.
+        - **stalls**: one client sends a command on a million keys, members or messages. A second client of the same event loop sends a
+          GET each millisecond, and the row shows its longest wait. Each figure is one sample. Valkey does not rewrite its log.
         """),
     COLLECTIONS("Benchmarks: collections", """
         - Servers, rounds, ratios and the generator are as for the throughput of [the key-value suite](benchmarks.md). A round has

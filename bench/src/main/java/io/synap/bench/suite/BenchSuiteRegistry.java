@@ -67,6 +67,7 @@ import io.synap.bench.row.RestartBenchmark;
 import io.synap.bench.row.RoomFanoutBenchmark;
 import io.synap.bench.row.SlowReplicaBenchmark;
 import io.synap.bench.row.SnapshotLatencyBenchmark;
+import io.synap.bench.row.StallBenchmark;
 import io.synap.bench.row.ThroughputBenchmark;
 import io.synap.bench.row.ThroughputBenchmark.Work;
 import io.synap.bench.server.BaselineClusterLauncher;
@@ -311,7 +312,8 @@ public final class BenchSuiteRegistry {
         plan.besideRedis()
                 .add("growth", new KeyspaceGrowthBenchmark())
                 .add("restart", new RestartBenchmark())
-                .add("snapshot", new SnapshotLatencyBenchmark());
+                .add("snapshot", new SnapshotLatencyBenchmark())
+                .add("stalls", new StallBenchmark());
     }
 
     private static void collections(SuitePlan plan) {

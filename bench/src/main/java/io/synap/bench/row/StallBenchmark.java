@@ -1,0 +1,119 @@
+package io.synap.bench.row;
+
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.server.SynapLauncher;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * The longest wait of a second client's GET on the same event loop, while one command works on a large value. The commands are in
+ * {@code stalls.txt}. Confined to the measuring thread.
+ */
+public final class StallBenchmark implements BenchmarkScenario {
+    private static final int ITEMS_MAX = 1_000_000;
+    private static final int WARM_UP_ITEMS = 40_000;
+    private static final Duration PROBE_PAUSE = Duration.ofMillis(1);
+    /** Memory is freed after the reply, so the probe continues. */
+    private static final Duration AFTER_REPLY = Duration.ofMillis(20);
+
+    @Override
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        int items = (int) Math.min(ITEMS_MAX, env.settings().keys());
+        List<BenchServer> servers = env.start(
+                env.sources(),
+                BenchPersistenceMode.EVERYSEC,
+                options -> options.withSettings("server.event_loops=1")
+                        .withRedisOptions("--auto-aof-rewrite-percentage", "0"));
+        for (BenchServer server : env.turns(0, servers)) {
+            if (server.name().equals(SynapLauncher.NAME)) {
+                run(env, server, WARM_UP_ITEMS, false);
+            }
+            run(env, server, items, true);
+        }
+        env.note("%,d keys, members or messages; one sample; one event loop; fsync each second", items);
+    }
+
+    private static void run(BenchmarkEnvironment env, BenchServer server, int items, boolean measures)
+            throws IOException {
+        boolean ours = server.name().equals(SynapLauncher.NAME);
+        try (BenchRespClient client = server.connect();
+                BenchRespClient probe = server.connect()) {
+            StallStep.Executor executor = new StallStep.Executor(server, client, items);
+            boolean applies = true;
+            for (String line : script()) {
+                if (line.startsWith("==")) {
+                    applies = ours || !line.endsWith("only Synap");
+                    var _ = client.text("FLUSHALL");
+                    continue;
+                }
+                StallStep step = StallStep.parse(line);
+                if (!applies || !(ours || step.isResp())) {
+                    continue;
+                }
+                if (measures && !step.title().isEmpty()) {
+                    double millis = longestWaitMillis(probe, executor, step);
+                    String id = step.title().toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+                    env.versusRedis("stalls." + id, step.title(), "ms")
+                            .unguarded()
+                            .add(server.name(), millis);
+                    env.say("%-6s %7.1f ms  %s", server.name(), millis, step.title());
+                } else {
+                    executor.execute(step);
+                }
+            }
+        }
+    }
+
+    private static List<String> script() throws IOException {
+        try (InputStream in = Objects.requireNonNull(StallBenchmark.class.getResourceAsStream("stalls.txt"))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .toList();
+        }
+    }
+
+    private static double longestWaitMillis(BenchRespClient probe, StallStep.Executor executor, StallStep step)
+            throws IOException {
+        AtomicBoolean ended = new AtomicBoolean();
+        CompletableFuture<Long> longest =
+                CompletableFuture.supplyAsync(() -> longestWaitNanos(probe, ended), Thread.ofPlatform()::start);
+        try {
+            executor.execute(step);
+            LockSupport.parkNanos(AFTER_REPLY.toNanos());
+        } finally {
+            ended.set(true);
+            var _ = longest.join();
+        }
+        return longest.join() / 1e6;
+    }
+
+    private static long longestWaitNanos(BenchRespClient probe, AtomicBoolean ended) {
+        long longest = 0;
+        try {
+            while (!ended.get()) {
+                long start = System.nanoTime();
+                var _ = probe.text("GET", "probe");
+                longest = Math.max(longest, System.nanoTime() - start);
+                LockSupport.parkNanos(PROBE_PAUSE.toNanos());
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        return longest;
+    }
+}

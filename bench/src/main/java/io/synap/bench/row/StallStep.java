@@ -1,0 +1,152 @@
+package io.synap.bench.row;
+
+import io.synap.bench.load.BenchHttpClient;
+import io.synap.bench.load.BenchRespClient;
+import io.synap.bench.load.BenchRespRequest;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.MeasurementException;
+import io.synap.client.SynapClient;
+import io.synap.client.wire.Arguments;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * A line of the script of {@link StallBenchmark}: {@code [TITLE |] [OPTION=N ...] COMMAND}. A step without a title is not measured.
+ *
+ * <p>The words between {@code [} and {@code ]} are repeated for each item, with its number in place of {@code #}. {@code $N} is the number
+ * of items, and {@code $DUMP} the last reply of DUMP. A command with a path is an HTTP request.
+ * The Java client sends one with a dot over a WebSocket; its arguments are {@code NAME=TEXT}, or a list with commas. The options:
+ *
+ * <ul>
+ *   <li>{@code share}: divides the number of items
+ *   <li>{@code batch}: sends one command for each so many items
+ *   <li>{@code until}: repeats the command until it returns at most this number
+ * </ul>
+ */
+record StallStep(String title, Map<String, Integer> options, List<String> words) {
+    private static final int PIPELINED_ITEMS = 1_000;
+    private static final Duration POLL_PAUSE = Duration.ofMillis(20);
+    private static final Duration POLL_TIMEOUT = Duration.ofMinutes(1);
+
+    static StallStep parse(String line) {
+        int bar = line.indexOf(" | ");
+        List<String> words = List.of(line.substring(bar < 0 ? 0 : bar + 3).split(" "));
+        Map<String, Integer> options = new HashMap<>();
+        for (; words.getFirst().contains("="); words = words.subList(1, words.size())) {
+            String[] option = words.getFirst().split("=", 2);
+            options.put(option[0], Integer.valueOf(option[1]));
+        }
+        return new StallStep(bar < 0 ? "" : line.substring(0, bar), options, words);
+    }
+
+    boolean isResp() {
+        return !isHttp() && !isNamed();
+    }
+
+    private boolean isNamed() {
+        return words.getFirst().contains(".");
+    }
+
+    private boolean isHttp() {
+        return words.size() > 1 && words.get(1).startsWith("/");
+    }
+
+    /** Executes steps on one server. Confined to the measuring thread. */
+    static final class Executor {
+        private final BenchRespClient client;
+        private final BenchHttpClient http;
+        private final int httpPort;
+        private final int items;
+        private String dump = "";
+
+        Executor(BenchServer server, BenchRespClient client, int items) {
+            this.client = client;
+            this.http = new BenchHttpClient(server.httpPort());
+            this.httpPort = server.httpPort();
+            this.items = items;
+        }
+
+        void execute(StallStep step) throws IOException {
+            List<String> words = step.words();
+            if (step.isHttp()) {
+                http.discard(words.get(0), words.get(1), words.get(2));
+            } else if (step.isNamed()) {
+                sendNamed(words);
+            } else if (step.options().containsKey("until")) {
+                poll(step.options().get("until"), words.toArray(String[]::new));
+            } else if (words.getFirst().equals("DUMP")) {
+                dump = client.text(words.toArray(String[]::new));
+            } else {
+                int count = items / step.options().getOrDefault("share", 1);
+                send(words, count, step.options().getOrDefault("batch", count));
+            }
+        }
+
+        private void sendNamed(List<String> words) {
+            Arguments arguments = new Arguments();
+            for (String word : words.subList(1, words.size())) {
+                String[] pair = word.split("=", 2);
+                var _ = pair[1].contains(",")
+                        ? arguments.texts(pair[0], List.of(pair[1].split(",")))
+                        : arguments.text(pair[0], pair[1]);
+            }
+            try (SynapClient webSocket = SynapClient.connect("127.0.0.1:" + httpPort)) {
+                var _ = webSocket
+                        .command(words.getFirst(), arguments)
+                        .toCompletableFuture()
+                        .join();
+            }
+        }
+
+        private void poll(long expected, String[] words) throws IOException {
+            long start = System.nanoTime();
+            while (client.number(words) > expected) {
+                if (System.nanoTime() - start > POLL_TIMEOUT.toNanos()) {
+                    throw new MeasurementException(String.join(" ", words) + " stayed above " + expected);
+                }
+                LockSupport.parkNanos(POLL_PAUSE.toNanos());
+            }
+        }
+
+        private void send(List<String> words, int count, int batch) throws IOException {
+            for (int first = 0; first < count; ) {
+                int commands = 0;
+                for (int end = Math.min(count, first + PIPELINED_ITEMS); first < end; first += batch, commands++) {
+                    add(words, first, batch);
+                }
+                client.send();
+                for (; commands > 0; commands--) {
+                    client.skip();
+                }
+            }
+        }
+
+        private void add(List<String> words, int first, int batch) {
+            int open = words.indexOf("[");
+            int close = words.indexOf("]");
+            BenchRespRequest request = client.request();
+            request.begin(open < 0 ? words.size() : words.size() - 2 + (close - open - 1) * (batch - 1));
+            add(request, words.subList(0, Math.max(0, open)), first);
+            for (int item = first; open >= 0 && item < first + batch; item++) {
+                add(request, words.subList(open + 1, close), item);
+            }
+            add(request, words.subList(close + 1, words.size()), first);
+        }
+
+        private void add(BenchRespRequest request, List<String> words, int item) {
+            for (String word : words) {
+                request.word(
+                        switch (word) {
+                            case "$N" -> Integer.toString(items);
+                            case "$HALF" -> Integer.toString(items / 2);
+                            case "$DUMP" -> dump;
+                            default -> word.endsWith("#") ? word.substring(0, word.length() - 1) + item : word;
+                        });
+            }
+        }
+    }
+}
