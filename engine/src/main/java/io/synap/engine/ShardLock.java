@@ -31,11 +31,15 @@ public final class ShardLock {
     private static final int SPINS = 128;
     private static final long PARK_NANOS_MIN = 10_000;
     private static final int PARK_DOUBLINGS_MAX = 6;
+    private static final long YIELD_PARK_NANOS = 50_000;
+    private static final int YIELD_PARKS_MAX = 20;
     private static final VarHandle STATE;
+    private static final VarHandle PARKED;
 
     static {
         try {
             STATE = MethodHandles.lookup().findVarHandle(ShardLock.class, "state", int.class);
+            PARKED = MethodHandles.lookup().findVarHandle(ShardLock.class, "parked", int.class);
         } catch (ReflectiveOperationException e) {
             throw new ExceptionInInitializerError(e);
         }
@@ -43,6 +47,10 @@ public final class ShardLock {
 
     @SuppressWarnings("unused") // accessed through STATE
     private int state;
+
+    /** The number of threads that wait for the lock and have stopped spinning. */
+    @SuppressWarnings("unused") // accessed through PARKED
+    private int parked;
 
     /** The id of the thread that holds the lock, or 0. Only that thread can read its own id here. */
     private long holder;
@@ -117,19 +125,38 @@ public final class ShardLock {
             depth++;
             return true;
         }
-        for (long round = 0; ; round++) {
-            int seen = (int) STATE.getAcquire(this);
-            if (seen == FREE && tryLock()) {
-                return true;
+        long round = 0;
+        try {
+            for (; ; backOff(round++)) {
+                int seen = (int) STATE.getAcquire(this);
+                if (seen == FREE && tryLock()) {
+                    return true;
+                }
+                if (seen >= kind) {
+                    return false;
+                }
+                if (visits && seen == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
+                    depth = VISITED;
+                    return true;
+                }
+                if (round == SPINS - 1) {
+                    var _ = (int) PARKED.getAndAdd(this, 1);
+                }
             }
-            if (seen >= kind) {
-                return false;
+        } finally {
+            if (round >= SPINS) {
+                var _ = (int) PARKED.getAndAdd(this, -1);
             }
-            if (visits && seen == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
-                depth = VISITED;
-                return true;
-            }
-            backOff(round);
+        }
+    }
+
+    /**
+     * Waits, for about two milliseconds at most, until parked threads have had the lock. The lock is not fair, so a thread that takes it
+     * repeatedly calls this in between; otherwise it would starve them.
+     */
+    public void yieldToParked() {
+        for (int parks = 0; parks < YIELD_PARKS_MAX && (int) PARKED.getAcquire(this) > 0; parks++) {
+            LockSupport.parkNanos(YIELD_PARK_NANOS);
         }
     }
 

@@ -123,6 +123,7 @@ public final class ExpirySweeper implements AutoCloseable {
                 return false;
             }
             expired.add(done);
+            node.shard(index).locking().yieldToParked();
         }
         return true;
     }

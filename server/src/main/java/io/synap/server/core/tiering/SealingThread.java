@@ -113,6 +113,7 @@ public final class SealingThread implements AutoCloseable {
             for (int step = 0; step < HashSlots.SHARDS && !closed; step++, next = (next + 1) % HashSlots.SHARDS) {
                 ShardHistory history = historyOf(next);
                 if (history.isSealDue() || (reseals && history.hasResealable())) {
+                    node.engine().shard(next).locking().yieldToParked();
                     if (!node.history().canSeal() || !access.hasLogSpace(OPERATION_BYTES)) {
                         return done;
                     }
