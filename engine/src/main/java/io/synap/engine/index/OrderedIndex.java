@@ -1,6 +1,7 @@
 package io.synap.engine.index;
 
 import io.synap.engine.memory.SlabAllocator;
+import java.util.function.LongConsumer;
 
 /**
  * Items in the order of (major, minor), two signed numbers, each with a payload: a B+ tree of 4 KiB nodes outside the
@@ -171,6 +172,23 @@ public final class OrderedIndex {
             count += level == 1 && at < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
         }
         return count;
+    }
+
+    /** Visits the minors of all items, in order. The visitor must not change the index. */
+    public void forEachMinor(LongConsumer visitor) {
+        if (root != 0) {
+            forEachMinor(root, height, visitor);
+        }
+    }
+
+    private static void forEachMinor(long node, int level, LongConsumer visitor) {
+        for (int at = 0; at < OrderedIndexNode.count(node); at++) {
+            if (level == 0) {
+                visitor.accept(OrderedIndexNode.minor(node, at));
+            } else {
+                forEachMinor(OrderedIndexNode.payload(node, at), level - 1, visitor);
+            }
+        }
     }
 
     /** Removes at most this many of the first items; false if none is left. */

@@ -7,6 +7,7 @@ import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Arrays;
+import java.util.function.LongPredicate;
 
 /**
  * Finds blocks by rising numbers, in pages of addresses outside the heap. Confined to its shard's lock.
@@ -129,6 +130,30 @@ public final class PagedIndex {
             units.remove(page);
             close(at);
         }
+    }
+
+    /**
+     * Moves the page of an existing block to an index of the same kind, if all of its blocks pass a test and the target has none of its
+     * numbers. Open images keep the page. Returns whether it has moved.
+     */
+    public boolean movePageIfAll(long number, LongPredicate test, PagedIndex target) {
+        int place = target.find(number >>> shift);
+        if (place >= 0) {
+            return false;
+        }
+        int at = find(number >>> shift);
+        Page page = pages[at];
+        for (int slot = 0; slot <= mask; slot++) {
+            if (page.block(slot) != 0 && !test.test(page.block(slot))) {
+                return false;
+            }
+        }
+        close(at);
+        size -= page.count;
+        page.owner = target;
+        target.open(~place, page);
+        target.size += page.count;
+        return true;
     }
 
     /** The lowest used number that is not below this one; -1 if there is none. */
@@ -257,7 +282,7 @@ public final class PagedIndex {
 
     /** A range of consecutive numbers with their blocks. */
     public static final class Page extends CopyOnWriteUnit {
-        private final PagedIndex owner;
+        private PagedIndex owner;
         private final long number;
         private final long slots;
         private int count;

@@ -13,6 +13,9 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     /** The approximate size of the description. */
     private static final long BYTES = 2048;
 
+    /** A purge can keep about this many leased messages in the time that it needs to remove another one. */
+    private static final int KEPT_PER_REMOVAL = 8;
+
     private static final int LIFE_SHIFT = 40;
     private static final int LIFE_MAX = 2047;
 
@@ -231,11 +234,11 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         if (scope == Scope.ALL) {
             consumers.clear();
             replaceBacklog(new QueueBacklog(memory, items));
-        } else if (scope == Scope.READY && backlog.size() - leased <= leased) {
+        } else if (scope == Scope.READY && (backlog.size() - leased) * KEPT_PER_REMOVAL <= leased) {
             removeUnleased(now);
         } else if (scope == Scope.READY) {
             QueueBacklog rest = new QueueBacklog(memory, items);
-            rest.copyLeased(backlog);
+            rest.takeLeased(backlog);
             replaceBacklog(rest);
         }
         long purged = before - backlog.size() - letters.size();

@@ -19,7 +19,7 @@ final class QueueBacklog implements QueueMemory.Remains {
     private final PagedIndex messages;
     private final ReadyMessages ready;
     /** (deadline, id) of the leases of LEASED messages. */
-    private final OrderedIndex leases;
+    private OrderedIndex leases;
     /** (deadline, id) of delays and times to live. */
     private final OrderedIndex timers;
     /** (chain, id) of messages with an ordering key, see {@link QueueMessageBlock#chain}. */
@@ -252,23 +252,43 @@ final class QueueBacklog implements QueueMemory.Remains {
         return true;
     }
 
-    /** Copies the LEASED messages of another backlog, which stays unchanged. */
-    void copyLeased(QueueBacklog other) {
-        long deadline = Long.MIN_VALUE;
-        long id = 0;
-        while (other.leases.seek(deadline, id, found)) {
-            deadline = found.major;
-            id = found.minor + 1;
-            long copy = QueueMessageBlockFactory.copied(memory, other.messages.get(found.minor));
-            if (QueueMessageBlock.isLarge(copy)) {
-                QueueMessageBlockFactory.ownPayload(memory, copy);
+    /** Takes the LEASED messages of a backlog that is closed next, while this one is empty. */
+    void takeLeased(QueueBacklog other) {
+        leases = other.leases;
+        other.leases = new OrderedIndex(memory.nodes);
+        boolean isRead = memory.units.isRead(memory.units.lastImage());
+        boolean hasKeys = !other.chains.isEmpty();
+        leases.forEachMinor(id -> {
+            if (messages.get(id) == 0 && !other.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
+                messages.put(id, other.handOver(id, isRead));
             }
-            keep(copy);
-            if (QueueMessageBlock.has(copy, QueueMessageBlock.HAS_KEY)) {
-                account.insert(chains, QueueMessageBlock.chain(copy), QueueMessageBlock.id(copy), 0);
+            if (hasKeys && QueueMessageBlock.has(messages.get(id), QueueMessageBlock.HAS_KEY)) {
+                account.insert(chains, QueueMessageBlock.chain(messages.get(id)), id, 0);
             }
-            enterLease(copy, deadline);
+        });
+        counts[QueueMessageState.LEASED.code()] = size();
+        leasedBytes = other.leasedBytes;
+        bytes = leasedBytes;
+        account.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
+        account.addPages(messages.pages());
+    }
+
+    private static boolean isLeased(long message) {
+        return QueueMessageBlock.state(message) == QueueMessageState.LEASED;
+    }
+
+    /** A message for another backlog. While an image is open that is a copy, so that the image need not save the message's page. */
+    private long handOver(long id, boolean isRead) {
+        long message = messages.get(id);
+        if (!isRead) {
+            messages.remove(id);
+            return message;
         }
+        long copy = QueueMessageBlockFactory.copied(memory, message);
+        if (QueueMessageBlock.isLarge(copy)) {
+            QueueMessageBlockFactory.ownPayload(memory, copy);
+        }
+        return copy;
     }
 
     /** Stores a message of an image until {@link #restored}. */

@@ -24,6 +24,10 @@ final class QueueByteCounter {
         sum.add(delta);
     }
 
+    void addPages(int pages) {
+        add((long) PAGE_BYTES * pages);
+    }
+
     /** Subtracts everything from the total. */
     void close() {
         add(-bytes);
@@ -44,12 +48,12 @@ final class QueueByteCounter {
     void put(PagedIndex index, long number, long block) {
         int pages = index.pages();
         index.put(number, block);
-        add((long) PAGE_BYTES * (index.pages() - pages));
+        addPages(index.pages() - pages);
     }
 
     void remove(PagedIndex index, long number) {
         int pages = index.pages();
         index.remove(number);
-        add((long) PAGE_BYTES * (index.pages() - pages));
+        addPages(index.pages() - pages);
     }
 }

@@ -110,6 +110,46 @@ final class QueueDeterminismTest {
     }
 
     @Test
+    void aPurgeKeepsPagesOfLeasedMessagesAlsoWhileAnImageIsRead() throws IOException {
+        SplittableRandom random = RandomTestSeed.random("aPurgeKeepsPagesOfLeasedMessagesAlsoWhileAnImageIsRead");
+        try (QueueEngineFixture store = new QueueEngineFixture();
+                QueueEngineFixture before = new QueueEngineFixture();
+                QueueEngineFixture after = new QueueEngineFixture()) {
+            store.configure(Map.of());
+            for (int i = 0; i < 20_000; i++) {
+                store.publish(new MessageBuilder("x".repeat(i % 500 == 0 ? 40_000 : 50))
+                        .key(i % 3 == 0 ? "k" + i % 9_000 : "")
+                        .build());
+            }
+            List<QueueEngineFixture.Received> leased = store.receive("c", 3_000);
+            long digest = store.shard.digest();
+            int logged = store.log.size();
+            List<byte[]> items = new ArrayList<>();
+            try (ShardImage image = store.engine.openImage(store.shard.index())) {
+                assertThat(store.purge(Scope.READY)).isEqualTo(17_000);
+                after.restore(store.image(), random, store.shard.sequence(), store.shard.time());
+                assertSame(store, after);
+                store.publish(new MessageBuilder("waits").key("k0").build());
+                assertThat(store.receive("c", 1)).isEmpty();
+                leased.forEach(each -> assertThat(store.ack(each.receipt())).isNull());
+                while (image.next((address, length) -> QueueEngineFixture.append(items, address, length))) {
+                    store.tidy();
+                }
+                before.restore(items, random, image.sequence(), image.time());
+                assertThat(before.shard.digest()).isEqualTo(digest);
+                before.replay(store.log, logged, image.sequence() + 1);
+            }
+            assertSame(store, before);
+            for (QueueEngineFixture each : List.of(store, before)) {
+                each.apply(new QueueOperation.Delete(QueueEngineFixture.name()));
+                each.tidy();
+                assertThat(each.shard.usedBytes()).isZero();
+                assertThat(each.shard.queues().slabBytes()).isZero();
+            }
+        }
+    }
+
+    @Test
     void aRestoredShardCanBeRestoredAgain() throws IOException {
         SplittableRandom random = RandomTestSeed.random("aRestoredShardCanBeRestoredAgain");
         try (QueueEngineFixture store = new QueueEngineFixture();
