@@ -138,14 +138,14 @@ final class RoomRetentionEnforcer {
             }
             if (due < chunk.count()) {
                 if (!approximate && due > 0) {
-                    trimmed(room, chunk.event(due - 1));
+                    trimmed(room, StoredStreamEvent.offset(chunk.event(due - 1)));
                     space.removeFirst(room, due);
                     removed += due;
                 }
                 return removed;
             }
             removed += due;
-            trimmed(room, chunk.lastEvent());
+            trimmed(room, StoredStreamEvent.offset(chunk.lastEvent()));
             space.dropChunk(room, 0);
         }
         return removed;
@@ -161,7 +161,8 @@ final class RoomRetentionEnforcer {
             case NOTHING -> false;
             case LENGTH -> room.length - bound >= run.count();
             case BYTES -> room.bytes - bound >= run.bytes();
-            case ID, OFFSET, TIME -> {
+            case OFFSET -> lastOffset(room, run) < bound;
+            case ID, TIME -> {
                 StreamEventChunk last = room.chunk(run.chunkCount() - 1);
                 yield due(room, last) == last.count();
             }
@@ -169,16 +170,23 @@ final class RoomRetentionEnforcer {
         if (!due) {
             return 0;
         }
-        long last = room.chunk(run.chunkCount() - 1).lastEvent();
+
         RoomConsumerGroups groups = room.groups;
         long dead = own && groups != null ? groups.nextProtectedDead(run.baseOffset(0)) : -1;
-        long offset = StoredStreamEvent.offset(last);
+        long offset = lastOffset(room, run);
         if (offset >= spared || (dead >= 0 && dead <= offset)) {
             return 0;
         }
-        trimmed(room, last);
+        trimmed(room, offset);
         space.runs.remove(room, run);
         return run.count();
+    }
+
+    private static long lastOffset(StreamRoom room, SealedRun first) {
+        long known = first.intactLastOffset();
+        return known >= 0
+                ? known
+                : StoredStreamEvent.offset(room.chunk(first.chunkCount() - 1).lastEvent());
     }
 
     /** Keeps the dead letters of groups that protect their events, before the first events of a chunk are removed. */
@@ -198,10 +206,10 @@ final class RoomRetentionEnforcer {
         }
     }
 
-    /** Events up to this one were removed. */
+    /** Events up to this offset were removed. */
     private void trimmed(StreamRoom room, long last) {
         chunks.units.beforeChange(room);
-        room.trimmedTo = StoredStreamEvent.offset(last) + 1;
+        room.trimmedTo = last + 1;
     }
 
     /** The number of events to trim from the first chunk. */

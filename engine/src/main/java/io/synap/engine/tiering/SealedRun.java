@@ -138,6 +138,11 @@ public final class SealedRun extends CopyOnWriteUnit {
         return layout.baseOffset();
     }
 
+    /** The offset of its last event, unless an event was removed; then -1. */
+    public long intactLastOffset() {
+        return count == layout.events() ? layout.lastOffset() : -1;
+    }
+
     public long baseOffset(int chunk) {
         return RawMemory.getLong(entry(chunk));
     }
