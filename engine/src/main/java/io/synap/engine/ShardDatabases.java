@@ -5,8 +5,10 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeySpace;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuClock;
+import io.synap.engine.kv.StagedCollection;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
+import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 import java.util.function.ToLongFunction;
@@ -41,6 +43,11 @@ public final class ShardDatabases {
             made = next;
         }
         return present;
+    }
+
+    /** Starts a collection for a key of a database. */
+    public StagedCollection stage(int number, ValueType type) {
+        return get(number).keys.collections().stage(type);
     }
 
     void swap(int one, int other) {

@@ -7,6 +7,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.engine.kv.StagedCollection;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
@@ -109,6 +110,39 @@ class CollectionTest {
             put(each.type, KEY, each.items, each.items + 1, each.item);
             assertThat(CollectionCursor.encoding(entry(KEY))).isEqualTo(each.large);
             store.delete(KEY);
+        }
+    }
+
+    @Test
+    void anOperationAdoptsStagedTreesOnlyIfItWouldBuildTheSame() {
+        record Case(IntFunction<Item> item, int count, boolean isAdopted) {}
+        for (Case each : List.of(
+                new Case(i -> field(i, i == 7 ? store.now + 1 : 0), 5_000, true),
+                new Case(i -> field(i, i == 7 ? store.now : 0), 5_000, false),
+                new Case(i -> new Field(Bytes.utf8("f" + i % 4_999), Bytes.utf8("v" + i), 0), 5_000, false),
+                new Case(i -> field(i, 0), 512, false))) {
+            int options = CollectionOperationWriter.WITH_DEADLINES | CollectionOperationWriter.REPLACE;
+            List<Item> items =
+                    IntStream.range(0, each.count).mapToObj(each.item).toList();
+            Operation replace =
+                    new CollectionOperation(CollectionVerb.PUT, ValueType.HASH, Bytes.utf8(KEY), options, 0, 0, items);
+            try (EngineFixture executed = new EngineFixture();
+                    EngineFixture replayed = new EngineFixture()) {
+                Shard own = executed.shardOf(KEY);
+                try (StagedCollection staged = own.databases().stage(0, ValueType.HASH)) {
+                    var _ = EngineFixture.withEncoded(replace, piece -> {
+                        staged.add(piece);
+                        return true;
+                    });
+                    long stagedBytes = own.pages().slabBytes();
+                    staged.offerTo(() -> executed.apply(replace));
+                    assertThat(!each.isAdopted || own.pages().slabBytes() == stagedBytes)
+                            .isTrue();
+                }
+                replayed.apply(replace);
+                assertThat(own.digest()).isEqualTo(replayed.shardOf(KEY).digest());
+                assertThat(own.usedBytes()).isEqualTo(replayed.shardOf(KEY).usedBytes());
+            }
         }
     }
 

@@ -302,22 +302,32 @@ public final class CollectionCursor implements AutoCloseable {
             return 0;
         }
         ValueType type = type();
-        int options = type == ValueType.HASH && (isSmall() || trees.order.root != 0)
-                ? CollectionOperationWriter.WITH_DEADLINES
-                : 0;
+        int options = pieceOptions();
         var _ = first ? out.replace(type, key, keyLength, options, deadline) : out.put(type, key, keyLength, options);
         for (; more; more = out.itemBytes() < PIECE_BYTES && next()) {
-            out.member(member(), memberLength());
-            if (type == ValueType.HASH) {
-                out.value(value(), valueLength());
-            } else if (type == ValueType.SORTED_SET) {
-                out.score(score());
-            }
-            if (options != 0) {
-                out.deadline(deadline());
-            }
+            addItem(out, options);
         }
         return out.end();
+    }
+
+    /** The options of an operation that stores these items. */
+    public int pieceOptions() {
+        return type() == ValueType.HASH && (isSmall() || trees.order.root != 0)
+                ? CollectionOperationWriter.WITH_DEADLINES
+                : 0;
+    }
+
+    /** Adds the item at the cursor to a PUT with the {@link #pieceOptions}. */
+    public void addItem(CollectionOperationWriter out, int options) {
+        out.member(member(), memberLength());
+        if (type() == ValueType.HASH) {
+            out.value(value(), valueLength());
+        } else if (type() == ValueType.SORTED_SET) {
+            out.score(score());
+        }
+        if (options != 0) {
+            out.deadline(deadline());
+        }
     }
 
     /** Releases a retained collection; from any thread. Otherwise, and the second time, it has no effect. */

@@ -80,6 +80,12 @@ final class CollectionEditor {
         }
     }
 
+    /** Shares the trees of a {@link StagedCollection}, while it is empty. */
+    void adopt(BTreeCollection staged) {
+        changed = true;
+        form = trees.open(staged.type, staged.members.root, staged.order.root).retain();
+    }
+
     void put(CollectionElement given, boolean found) {
         if (form == packed && !packed.canHold(given, found)) {
             enlarge();

@@ -15,6 +15,8 @@ import io.synap.protocol.operation.CollectionVerb;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.ValueType;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Executes the operations that {@link CollectionOperationWriter} describes, and the expiry of fields. Confined to its shard's lock. */
 public final class CollectionOperationExecutor {
@@ -26,6 +28,10 @@ public final class CollectionOperationExecutor {
     private final BTreeDefragmenter compaction;
     private final OperationBodyReader body = new OperationBodyReader();
     private final CollectionElement given = new CollectionElement();
+
+    /** The trees that the next operation may adopt, see {@link StagedCollection#offerTo}. */
+    @Nullable
+    StagedCollection offered;
 
     // The current operation.
     private ValueType type = ValueType.SET;
@@ -78,6 +84,19 @@ public final class CollectionOperationExecutor {
         return false;
     }
 
+    /** Starts a collection outside the state. */
+    public StagedCollection stage(ValueType itsType) {
+        return new StagedCollection(this, keys.pages, itsType);
+    }
+
+    /** Reads the items of a PUT. */
+    void forEachItem(long operation, Consumer<CollectionElement> visitor) {
+        for (begin(operation, 0); body.hasMore(); ) {
+            readItem(CollectionVerb.PUT);
+            visitor.accept(given);
+        }
+    }
+
     private void begin(long operation, long time) {
         type = CollectionOperationWriter.type(operation);
         options = CollectionOperationWriter.options(operation);
@@ -118,6 +137,9 @@ public final class CollectionOperationExecutor {
                 deadline = KeyValueEntry.deadline(source);
                 number = draft.size(now);
             }
+        } else if (offered != null && has(REPLACE) && offered.isResultOf(operation, now)) {
+            draft.adopt(offered.trees);
+            number = draft.size(now);
         } else if (type != ValueType.LIST || present != 0 || !has(IF_PRESENT)) {
             change(verb, EncodedOperation.argument(operation));
         }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PackedCollection extends EncodedCollection {
     /** As in Redis: for hashes, lists and sets of integers, and for other sets and sorted sets. */
-    private static final int ITEMS_MAX = 512;
+    static final int ITEMS_MAX = 512;
 
     private static final int MEMBERS_MAX = 128;
     private static final int COUNT_BYTES = 2;

@@ -123,6 +123,9 @@ public interface CommandCall {
     /** Answers in parts. What has been written stays. */
     void defer(SlicedReplyWriter slice);
 
+    /** Makes the later commands of the connection wait for the end of a write that is deferred. */
+    default void holdLaterCommands() {}
+
     /** Answers when a queue or room has something, see {@link LongPollReply}. */
     void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll);
 

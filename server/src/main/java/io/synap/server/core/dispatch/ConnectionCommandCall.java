@@ -87,6 +87,11 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     }
 
     @Override
+    public final void holdLaterCommands() {
+        holdsLaterCommands(true);
+    }
+
+    @Override
     public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         markDeferred();
         awaitsData();

@@ -57,6 +57,7 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     private @Nullable CompletableFuture<Long> fence;
     private boolean runsOnMember;
+    private boolean holdsLaterCommands;
     private boolean opensLink;
     private @Nullable QuotaCharge charge;
 
@@ -378,6 +379,19 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
     protected void awaitsHook(boolean waits) {}
+
+    /** See {@link CommandCall#holdLaterCommands}. */
+    final void holdsLaterCommands(boolean holds) {
+        if (holds != holdsLaterCommands) {
+            holdsLaterCommands = holds;
+            awaitsOwnWrite(holds);
+        }
+    }
+
+    /** The reply starts or stops to write in several turns. Later commands of its connection must wait. */
+    protected void awaitsOwnWrite(boolean waits) {
+        awaitsHook(waits);
+    }
 
     /**
      * Forwards the request to the group that serves a shard, or to this group's leader. Nothing was changed, and what was written is discarded.

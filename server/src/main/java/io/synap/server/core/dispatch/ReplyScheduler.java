@@ -243,6 +243,8 @@ public final class ReplyScheduler {
 
     private void runSlice(PendingReply reply, SlicedReplyWriter slice) {
         if (reply.isGone()) {
+            slice.abandon();
+            reply.holdsLaterCommands(false);
             reply.abandon();
             return;
         }
@@ -358,6 +360,7 @@ public final class ReplyScheduler {
     public <T> void await(PendingReply reply, CompletionStage<T> stage, Consumer<T> answer) {
         stage.whenComplete((value, failure) -> loop.execute(() -> {
             reply.stopWait = null;
+            reply.holdsLaterCommands(false);
             if (reply.isCancelled()) {
                 return;
             }
@@ -380,6 +383,7 @@ public final class ReplyScheduler {
 
     /** Sends the reply when everything that it shows is as durable as required. */
     private void complete(PendingReply reply) {
+        reply.holdsLaterCommands(false);
         ConnectionBufferBudget unread = reply.unread();
         if (unread != null && unread.isExceeded() && reply.isLongRead()) {
             refuseForMemory(reply);
@@ -387,11 +391,8 @@ public final class ReplyScheduler {
         if (reply.durability().onDisk()) {
             access.awaitLastWrite();
         }
-        endSlice();
-        long position = Math.max(reply.awaited, access.takeAwaited());
-        if (position != 0 && reply.isProbe()) {
-            position = 0;
-        }
+        noteSlice(reply);
+        long position = reply.awaited != 0 && reply.isProbe() ? 0 : reply.awaited;
         RequestSpan span = reply.span();
         if (span != null && position > node.synced()) {
             span.awaitsSync();
@@ -404,9 +405,7 @@ public final class ReplyScheduler {
         }
     }
 
-    /**
-     * Lets a reply wait for log capacity; false if that is impossible or takes too long. The reply is an error then.
-     */
+    /** Lets a reply wait for log capacity; false if that is impossible or takes too long. The reply is an error then. */
     private boolean waits(PendingReply reply, Consumer<PendingReply> resume) {
         // A failed log never has capacity again.
         if (node.failure() != null) {
@@ -470,6 +469,7 @@ public final class ReplyScheduler {
     public void sweep(long now) {
         for (PendingReply late = waiting.overdue(now); late != null; late = waiting.overdue(now)) {
             LimitHitCounter.LOG_BUFFER.reached();
+            late.holdsLaterCommands(false);
             late.fail(ErrorCode.OVERLOADED, NO_ROOM);
             late.send(late.awaited);
         }

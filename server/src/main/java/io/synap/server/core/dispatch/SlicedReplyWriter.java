@@ -6,14 +6,26 @@ import io.synap.server.core.value.ResultEncoder;
 public interface SlicedReplyWriter {
     boolean write(ResultEncoder out);
 
+    /** Releases what it holds between two slices, because the client has left. */
+    default void abandon() {}
+
     /** The same answer, with an action after its last part. */
     default SlicedReplyWriter then(Runnable end) {
-        return out -> {
-            boolean done = write(out);
-            if (done) {
-                end.run();
+        SlicedReplyWriter first = this;
+        return new SlicedReplyWriter() {
+            @Override
+            public boolean write(ResultEncoder out) {
+                boolean done = first.write(out);
+                if (done) {
+                    end.run();
+                }
+                return done;
             }
-            return done;
+
+            @Override
+            public void abandon() {
+                first.abandon();
+            }
         };
     }
 }

@@ -13,13 +13,17 @@ import java.util.Arrays;
 public final class OperationBatch {
     private static final int KEPT_BYTES_MAX = 64 * 1024;
     private final NativeBuffer buffer = NativeBuffer.uncounted(4 * 1024);
+    /** For a borrowed operation, its negative address. */
     private long[] offsets = new long[16];
+
     private int count;
     private long used;
+    private long borrowedBytes;
 
     public void clear() {
         count = 0;
         used = 0;
+        borrowedBytes = 0;
         buffer.shrinkTo(KEPT_BYTES_MAX);
     }
 
@@ -36,6 +40,13 @@ public final class OperationBatch {
     public void add(long operation) {
         int length = EncodedOperation.length(operation);
         RawMemory.copy(operation, reserve(length), length);
+    }
+
+    /** Adds an encoded operation whose memory stays valid until {@link #clear}. */
+    public void addBorrowed(long operation) {
+        var _ = reserve(0);
+        offsets[count - 1] = -operation;
+        borrowedBytes += EncodedOperation.length(operation);
     }
 
     /** Encodes and adds an operation. */
@@ -92,10 +103,10 @@ public final class OperationBatch {
 
     /** The total encoded length in bytes. */
     public long bytes() {
-        return used;
+        return used + borrowedBytes;
     }
 
     public long operation(int index) {
-        return buffer.address() + offsets[index];
+        return offsets[index] < 0 ? -offsets[index] : buffer.address() + offsets[index];
     }
 }

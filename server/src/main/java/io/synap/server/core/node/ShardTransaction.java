@@ -51,6 +51,9 @@ public final class ShardTransaction {
     boolean wasPaused;
 
     private boolean hasOtherEffects;
+    // See borrow.
+    private long borrowedStart;
+    private long borrowedEnd;
 
     private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
     private final List<Long> chunks = new ArrayList<>();
@@ -83,8 +86,20 @@ public final class ShardTransaction {
      */
     void add(Shard shard, long operation, boolean stays) {
         int length = EncodedOperation.length(operation);
-        record.add(shard.index(), shard.sequence(), stays ? operation : copy(operation, length), length);
+        boolean isBorrowed = operation >= borrowedStart && operation < borrowedEnd;
+        record.add(shard.index(), shard.sequence(), stays || isBorrowed ? operation : copy(operation, length), length);
         written |= 1L << shard.index();
+    }
+
+    /**
+     * Logs the operations in this memory without a copy, unless the transaction is nested. The memory must stay unchanged until the
+     * caller's commit.
+     */
+    public void borrow(long address, long bytes) {
+        if (depth == 1) {
+            borrowedStart = address;
+            borrowedEnd = address + bytes;
+        }
     }
 
     private long copy(long operation, int length) {
@@ -143,6 +158,7 @@ public final class ShardTransaction {
         written = 0;
         overcommit = 0;
         wasPaused = false;
+        borrowedEnd = 0;
         hasOtherEffects = false;
         next = kept.address();
         end = next + KEPT_BYTES;

@@ -6,14 +6,14 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.limit.TransactionSizeLimit;
-import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.core.node.ShardAccessor;
 
 /**
  * An operation whose items come from stored data, so that no request limits its size. Confined to its command, which must close it.
  *
  * <p>The items move from the writer to the memory of {@link OffHeapMemberBuffer}, which has a limit, piece by piece.
  */
-public final class LargeOperationBuilder implements AutoCloseable {
+final class LargeOperationBuilder implements AutoCloseable {
 
     private static final int PIECE_BYTES = 64 * 1024;
 
@@ -24,8 +24,8 @@ public final class LargeOperationBuilder implements AutoCloseable {
     private long used;
 
     /** @param writer has started the operation */
-    public LargeOperationBuilder(RespCommandContext request, CollectionOperationWriter writer) {
-        this.limit = request.access().transactionLimit();
+    LargeOperationBuilder(ShardAccessor access, CollectionOperationWriter writer) {
+        this.limit = access.transactionLimit();
         this.writer = writer;
     }
 
@@ -34,7 +34,7 @@ public final class LargeOperationBuilder implements AutoCloseable {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public CollectionOperationWriter next() {
+    CollectionOperationWriter next() {
         if (writer.itemBytes() >= PIECE_BYTES) {
             movePiece();
         }
@@ -46,17 +46,32 @@ public final class LargeOperationBuilder implements AutoCloseable {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public long end() {
+    long end() {
         if (used == 0) {
             return writer.end();
         }
         movePiece();
+        return whole();
+    }
+
+    /** The operation with the items of all pieces that were appended. */
+    long whole() {
         EncodedOperation.setValueLength(data, (int) (data + used - EncodedOperation.value(data)));
         return data;
     }
 
     private void movePiece() {
-        long piece = writer.end();
+        append(writer.end());
+        // Only the items of the further pieces are used.
+        var _ = writer.put(ValueType.LIST, 0, 0, 0);
+    }
+
+    /**
+     * Copies the first operation, or the items of a further one.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    void append(long piece) {
         long from = used == 0 ? piece : EncodedOperation.value(piece) + CollectionOperationWriter.HEAD_BYTES;
         long length = piece + EncodedOperation.length(piece) - from;
         limit.check(used + length, "the members that the command stores or removes");
@@ -67,8 +82,6 @@ public final class LargeOperationBuilder implements AutoCloseable {
         }
         RawMemory.copy(from, data + used, length);
         used += length;
-        // Only the items of the further pieces are used.
-        var _ = writer.put(ValueType.LIST, 0, 0, 0);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * The byte strings that a command has collected, in order and outside the heap. Confined to its owner, which must close it. All instances
@@ -124,6 +125,19 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return data + Integer.BYTES;
     }
 
+    /** Returns the address of the next member with each call, which must exist. */
+    public LongSupplier iterator() {
+        return new LongSupplier() {
+            private long member;
+
+            @Override
+            public long getAsLong() {
+                member = member == 0 ? first() : next(member);
+                return member;
+            }
+        };
+    }
+
     public static int length(long member) {
         return RawMemory.getInt(member - Integer.BYTES);
     }
@@ -152,6 +166,19 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
                     "the results of running commands would take more than " + (BYTES_MAX.get() >> 20)
                             + " MiB (twice limits.transaction_bytes_max)");
         }
+    }
+
+    /** Counts optional memory until {@link #release}, unless more than half of the limit would be in use. */
+    static boolean tryReserve(long bytes) {
+        if (USED.addAndGet(bytes) <= BYTES_MAX.get() / 2) {
+            return true;
+        }
+        release(bytes);
+        return false;
+    }
+
+    static void release(long bytes) {
+        USED.addAndGet(-bytes);
     }
 
     public static void free(long address, long bytes) {

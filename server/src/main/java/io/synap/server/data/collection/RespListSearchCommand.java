@@ -131,7 +131,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
         @Override
         protected void finish(RespCommandContext request) {
             try (var out = new LargeOperationBuilder(
-                    request, keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+                    request.access(), keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
                 long match = ranks.first();
                 for (int done = 0; done < ranks.size(); ) {
                     long first = RawMemory.getLong(match);

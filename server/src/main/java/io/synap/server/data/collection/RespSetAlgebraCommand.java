@@ -1,7 +1,5 @@
 package io.synap.server.data.collection;
 
-import static io.synap.server.data.collection.CollectionAccessor.write;
-
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
@@ -9,6 +7,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** The intersection, union or difference of sets. Confined to one event loop; an instance is one command. */
 final class RespSetAlgebraCommand extends SlicedCollectionCommand {
@@ -72,6 +71,18 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
 
     @Override
     protected boolean advance(RespCommandContext request) {
+        boolean isComplete = collect();
+        if (isComplete && stores) {
+            LongSupplier members = result.iterator();
+            store(request, ValueType.SET, kind.stored, result.size(), out -> {
+                long member = members.getAsLong();
+                out.member(member, OffHeapMemberBuffer.length(member));
+            });
+        }
+        return isComplete;
+    }
+
+    private boolean collect() {
         for (int i = 0; i < ITEMS; i++) {
             CollectionCursor set = sets.get(visited);
             if (!hasMember) {
@@ -108,16 +119,6 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     protected void finish(RespCommandContext request) {
         if (countMax > 0) {
             request.reply().integer(counted);
-        } else if (stores) {
-            try (var out = new LargeOperationBuilder(
-                    request, keys.writer().replace(ValueType.SET, request.key(1), request.length(1), 0, 0))) {
-                long member = result.first();
-                for (int i = 0; i < result.size(); i++, member = OffHeapMemberBuffer.next(member)) {
-                    out.next().member(member, OffHeapMemberBuffer.length(member));
-                }
-                write(request, result.size() == 0 ? KeyspaceEventType.DEL : kind.stored, out.end());
-            }
-            request.reply().integer(result.size());
         } else {
             request.reply().set(result.size());
             OffHeapMemberBuffer replied = result;

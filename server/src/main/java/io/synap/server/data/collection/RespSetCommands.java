@@ -15,6 +15,8 @@ import io.synap.server.transport.resp.RespCommandTable;
 /** The commands on sets. Confined to one event loop. */
 final class RespSetCommands {
     private static final ValueType SET = ValueType.SET;
+    private static final int SCANNED_COUNT_MIN = 10_000;
+    private static final int SCANNED_PER_MEMBER_MAX = 32;
 
     private final CollectionAccessor keys;
 
@@ -119,15 +121,32 @@ final class RespSetCommands {
             if (several) {
                 request.reply().set((int) count);
             }
-            try (var out =
-                    new LargeOperationBuilder(request, keys.writer().remove(SET, request.key(1), request.length(1)))) {
-                RandomPermutation ranks = new RandomPermutation(set.size(), keys.random());
-                for (long i = 0; i < count && set.seek(ranks.next()); i++) {
+            try (var out = new LargeOperationBuilder(
+                    request.access(), keys.writer().remove(SET, request.key(1), request.length(1)))) {
+                sample(set, count, () -> {
                     CollectionItemWriter.MEMBER.write(set, request.reply());
                     out.next().member(set.member(), set.memberLength());
-                }
+                });
                 request.reserveReply();
                 write(request, KeyspaceEventType.SPOP, out.end());
+            }
+        }
+    }
+
+    /** Visits random members. A large share is selected in one pass, in the order of the tree, which avoids a cache miss for each. */
+    private void sample(CollectionCursor set, long count, Runnable visitor) {
+        if (count < SCANNED_COUNT_MIN || count * SCANNED_PER_MEMBER_MAX < set.size()) {
+            RandomPermutation ranks = new RandomPermutation(set.size(), keys.random());
+            for (long i = 0; i < count && set.seek(ranks.next()); i++) {
+                visitor.run();
+            }
+            return;
+        }
+        long wanted = count;
+        for (boolean more = set.seek(0); more && wanted > 0; more = set.next()) {
+            if (keys.random().nextLong(set.size() - set.rank()) < wanted) {
+                visitor.run();
+                wanted--;
             }
         }
     }

@@ -5,6 +5,7 @@ import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.ResumableCommand;
 import java.util.ArrayList;
@@ -31,6 +32,8 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     private final List<CollectionCursor> sources = new ArrayList<>();
     private long @Nullable [] versions;
     private long destinationVersion;
+    private @Nullable CollectionReplacement replacement;
+    private KeyspaceEventType storeEvent = KeyspaceEventType.NONE;
 
     /**
      * The sources are the keys between two arguments, inclusive.
@@ -49,6 +52,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         this.destination = destination;
     }
 
+    protected final boolean hasDestination() {
+        return destination > 0;
+    }
+
     /** Opens a source. */
     protected CollectionCursor open(RespCommandContext request, int key) {
         return destination == key ? keys.open(request, key, type) : keys.read(request, key, type);
@@ -60,8 +67,36 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     /** Handles about {@link ResumableCommand#ITEMS} items, and returns whether the result is complete. */
     protected abstract boolean advance(RespCommandContext request);
 
-    /** Writes the reply, and in a shard transaction the destination. */
-    protected abstract void finish(RespCommandContext request);
+    /** Writes the reply, and in a shard transaction the destination. It is not called after {@link #store}. */
+    protected void finish(RespCommandContext request) {
+        throw new IllegalStateException("the command has stored no result");
+    }
+
+    /** Ends {@link #advance}: further steps replace the destination with these items, and reply with their number. */
+    protected final void store(
+            RespCommandContext request,
+            ValueType stored,
+            KeyspaceEventType event,
+            long count,
+            CollectionReplacement.Items items) {
+        var target = new CollectionReplacement.Target(
+                request.access().database(), request.nameAt(destination), stored, 0, 0);
+        replacement = new CollectionReplacement(request.access(), keys.writer(), target, count, items);
+        storeEvent = count == 0 ? KeyspaceEventType.DEL : event;
+    }
+
+    private boolean work(RespCommandContext request) {
+        return (replacement != null || advance(request)) && (replacement == null || replacement.step());
+    }
+
+    private void end(RespCommandContext request) {
+        if (replacement == null) {
+            finish(request);
+        } else {
+            replacement.write(operation -> CollectionAccessor.write(request, storeEvent, operation));
+            request.reply().integer(replacement.count());
+        }
+    }
 
     /**
      * Whether calculating again would hold the locks for too long. Then the result of the sources as they were at the start is written,
@@ -76,7 +111,7 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         if (versions == null) {
             return locked(request, false);
         }
-        if (!advance(request)) {
+        if (!work(request)) {
             return false;
         }
         if (destination == 0) {
@@ -101,11 +136,11 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
                 versions = present;
                 retain(request);
                 do {
-                    done = advance(request);
+                    done = work(request);
                 } while (last && !done);
             }
             if (done) {
-                finish(request);
+                end(request);
             }
             return done;
         } finally {
@@ -137,6 +172,10 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     private void release() {
         sources.forEach(CollectionCursor::close);
         sources.clear();
+        if (replacement != null) {
+            replacement.close();
+            replacement = null;
+        }
     }
 
     @Override

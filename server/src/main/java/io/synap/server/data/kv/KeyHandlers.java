@@ -5,6 +5,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
@@ -61,7 +62,9 @@ final class KeyHandlers {
     }
 
     private void deleteAll(CommandCall call) {
-        call.defer(batches.deletion(batches.keys(call)));
+        SlicedReplyWriter deletion = batches.deletion(batches.keys(call));
+        call.holdLaterCommands();
+        call.defer(deletion);
     }
 
     private void exists(CommandCall call) {
@@ -115,15 +118,17 @@ final class KeyHandlers {
     }
 
     private void rename(CommandCall call, boolean onlyIfAbsent) {
-        store.source(call);
-        store.destination(call);
-        replies.moved(call.out(), store.rename(onlyIfAbsent));
+        move(call, KeyMoveService.Kind.RENAME, !onlyIfAbsent);
     }
 
     private void copy(CommandCall call) {
+        move(call, KeyMoveService.Kind.COPY, call.payload().flag(KvFields.REPLACE));
+    }
+
+    private void move(CommandCall call, KeyMoveService.Kind kind, boolean replaces) {
         store.source(call);
         store.destination(call);
-        replies.moved(call.out(), store.copy(call.payload().flag(KvFields.REPLACE)));
+        new JsonKeyMove(store, replies, kind, replaces).start(call);
     }
 
     private void usage(CommandCall call) {

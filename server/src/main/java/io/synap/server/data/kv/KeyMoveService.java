@@ -21,6 +21,7 @@ import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.RoomKeyspaceAdapter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
+import io.synap.server.data.collection.CollectionReplacement;
 import io.synap.server.data.kv.KvService.Move;
 import io.synap.server.data.stream.StreamLimits;
 import java.util.List;
@@ -115,6 +116,82 @@ public final class KeyMoveService {
 
     /** @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION */
     public Move execute(Order order) {
+        return execute(order, null);
+    }
+
+    /** Starts to copy a large collection in steps; null if {@link #execute} takes little time, or has to do all the work. */
+    public @Nullable StagedMove stage(Order order) {
+        NativeRange source = order.source();
+        if (access.isInTransaction() || (order.isInOneShard() && order.database() == access.database())) {
+            return null;
+        }
+        long entry = access.peekEntry(source.address(), source.length());
+        try {
+            boolean isLarge = entry != 0
+                    && KeyValueEntry.has(entry, KeyValueEntry.TREES)
+                    && CollectionCursor.size(entry, access.now()) >= CollectionReplacement.STAGED_ITEMS_MIN
+                    && 2 * KeyValueEntry.bytes(entry)
+                            <= access.transactionLimit().bytesMax();
+            return isLarge ? new StagedMove(order, entry) : null;
+        } finally {
+            access.close();
+        }
+    }
+
+    /**
+     * A move whose target is prepared from a retained version of the source. If the source has changed by the last step, that step copies
+     * it again. It must be closed.
+     */
+    public final class StagedMove implements AutoCloseable {
+        private final Order order;
+        private final long version;
+        private final CollectionCursor source;
+        private final CollectionReplacement target;
+        private boolean isUsable = true;
+
+        private StagedMove(Order order, long entry) {
+            this.order = order;
+            version = KeyValueEntry.version(entry);
+            source = items.open(access.openShard(), entry, access.now()).retain();
+            int options = source.pieceOptions();
+            var _ = source.seek(0);
+            target = new CollectionReplacement(
+                    access,
+                    collections,
+                    new CollectionReplacement.Target(
+                            order.database(), order.target(), source.type(), options, KeyValueEntry.deadline(entry)),
+                    source.size(),
+                    out -> {
+                        source.addItem(out, options);
+                        var _ = source.next();
+                    });
+        }
+
+        /** Prepares some items; returns true when {@link #execute} follows. */
+        public boolean step() {
+            try {
+                return !isUsable || target.step();
+            } catch (SynapException refused) {
+                // The move itself does not need the memory for results, and reports other errors again.
+                close();
+                return true;
+            }
+        }
+
+        /** As {@link KeyMoveService#execute(Order)}. */
+        public Move execute() {
+            return KeyMoveService.this.execute(order, isUsable ? this : null);
+        }
+
+        @Override
+        public void close() {
+            isUsable = false;
+            target.close();
+            source.close();
+        }
+    }
+
+    private Move execute(Order order, @Nullable StagedMove staged) {
         if (order.kind() == Kind.COPY) {
             admit(order);
         }
@@ -122,7 +199,7 @@ public final class KeyMoveService {
         access.ensureServing();
         access.begin(1L << shardOf(order.source()) | 1L << shardOf(order.target()));
         try {
-            return executeLocked(order, database);
+            return executeLocked(order, database, staged);
         } finally {
             access.select(database);
             access.commit();
@@ -144,7 +221,7 @@ public final class KeyMoveService {
         }
     }
 
-    private Move executeLocked(Order order, int database) {
+    private Move executeLocked(Order order, int database, @Nullable StagedMove staged) {
         NativeRange source = order.source();
         NativeRange target = order.target();
         long entry = access.findLocked(source.address(), source.length());
@@ -167,15 +244,28 @@ public final class KeyMoveService {
             return Move.TARGET_EXISTS;
         }
         access.select(database);
-        if (room == null) {
-            addKey(order, entry);
-        } else {
+        if (room != null) {
             addRoom(order, room);
+        } else if (staged != null && staged.version == KeyValueEntry.version(entry)) {
+            staged.target.write(operation -> {
+                batch.addBorrowed(operation);
+                describe(order.database(), order.kind().to);
+                addRemoval(order, OperationType.DELETE);
+                apply();
+            });
+            return Move.DONE;
+        } else {
+            addKey(order, entry);
         }
+        access.transaction().borrow(batch.operation(0), batch.bytes());
+        apply();
+        return Move.DONE;
+    }
+
+    private void apply() {
         // The operations have their databases already.
         access.select(0);
         access.batches().applyLocked(batch);
-        return Move.DONE;
     }
 
     private void addKey(Order order, long entry) {

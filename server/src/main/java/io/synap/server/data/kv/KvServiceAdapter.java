@@ -17,7 +17,6 @@ import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
-import io.synap.server.data.kv.KvService.Move;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,15 +209,6 @@ public final class KvServiceAdapter {
         return checked(commands.persist(key));
     }
 
-    /** Renames {@link #key} to {@link #destination}. */
-    Move rename(boolean onlyIfAbsent) {
-        return move(KeyMoveService.Kind.RENAME, !onlyIfAbsent);
-    }
-
-    Move copy(boolean replace) {
-        return move(KeyMoveService.Kind.COPY, replace);
-    }
-
     KvService commands() {
         return commands;
     }
@@ -280,12 +270,6 @@ public final class KvServiceAdapter {
         int[] length = new int[1];
         peek(entry -> length[0] = KeyValueEntry.valueLength(KvService.requireString(entry)));
         return length[0];
-    }
-
-    private Move move(KeyMoveService.Kind kind, boolean replaces) {
-        KeyMoveService.Order order = new KeyMoveService.Order(kind, key, destination, 0, replaces);
-        ensureLogCapacity(commands.moves().logBytes(order));
-        return commands.moves().execute(order);
     }
 
     private void keepOld(long entry) {

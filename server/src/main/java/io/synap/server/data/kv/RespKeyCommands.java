@@ -15,9 +15,10 @@ import io.synap.server.data.kv.KvService.Move;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.ResumableCommand;
 import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.key.RespKeyArguments;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /** Commands on keys and their deadlines. Confined to one event loop. */
 final class RespKeyCommands {
@@ -35,10 +36,11 @@ final class RespKeyCommands {
         table.add(KeyDescriptors.EXISTS, call -> countPresent(call, false));
         table.add(KeyDescriptors.TOUCH, call -> countPresent(call, true));
         table.add(KeyDescriptors.KEY_TYPE, call -> call.reply().simple(RespKeyReader.type(call, 1)));
-        table.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
-        table.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
-        table.add(KeyDescriptors.KEY_COPY, this::copy);
-        table.add(
+        RespCommandTable resumable = table.resumable();
+        resumable.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
+        resumable.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
+        resumable.add(KeyDescriptors.KEY_COPY, this::copy);
+        resumable.add(
                 KeyDescriptors.MOVE,
                 call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
         table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));
@@ -78,16 +80,28 @@ final class RespKeyCommands {
     /** Refuses the command before it has removed anything. */
     private static void requireAll(RespCommandContext call) {
         boolean mayRemoveRooms = call.allowed().rights().allowAll(PermissionDomain.STREAM, Permission.CONFIGURE);
+        // With many keys it is faster to examine each shard once.
+        long examined = 0;
+        long withRooms = 0;
         for (int i = 1; i < call.count(); i++) {
-            int shard = HashSlots.shardOf(call.key(i), call.length(i));
-            RoomTable rooms = call.loop()
-                    .node()
-                    .engine()
-                    .shard(shard)
-                    .streams()
-                    .tables()
-                    .of(call.access().database());
-            if (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) {
+            long key = call.key(i);
+            if (examined == -1L && withRooms == 0) {
+                continue;
+            }
+            int shard = HashSlots.shardOf(key, call.length(i));
+            if ((examined >>> shard & 1) == 0) {
+                examined |= 1L << shard;
+                RoomTable rooms = call.loop()
+                        .node()
+                        .engine()
+                        .shard(shard)
+                        .streams()
+                        .tables()
+                        .of(call.access().database());
+                withRooms |=
+                        (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) ? 1L << shard : 0;
+            }
+            if ((withRooms >>> shard & 1) != 0) {
                 requireIfRoom(call, i);
             }
         }
@@ -118,17 +132,12 @@ final class RespKeyCommands {
     }
 
     private void rename(RespCommandContext call, boolean onlyIfAbsent) {
-        Move move = execute(
-                call,
-                new Order(
-                        Kind.RENAME,
-                        call.nameAt(1),
-                        call.nameAt(2),
-                        call.access().database(),
-                        !onlyIfAbsent));
-        if (move == null) {
-            return;
-        }
+        Order order = new Order(
+                Kind.RENAME, call.nameAt(1), call.nameAt(2), call.access().database(), !onlyIfAbsent);
+        execute(call, order, move -> renamed(call, move, onlyIfAbsent));
+    }
+
+    private static void renamed(RespCommandContext call, Move move, boolean onlyIfAbsent) {
         if (move == Move.SOURCE_ABSENT) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
@@ -161,10 +170,8 @@ final class RespKeyCommands {
         if (kind == Kind.COPY && isRoom(call)) {
             streams.ensureRoom(call.loop().node().engine());
         }
-        Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
-        if (move != null) {
-            call.reply().integer(move == Move.DONE);
-        }
+        Order order = new Order(kind, call.nameAt(1), call.nameAt(target), database, replace);
+        execute(call, order, move -> call.reply().integer(move == Move.DONE));
     }
 
     private static boolean isRoom(RespCommandContext call) {
@@ -173,10 +180,30 @@ final class RespKeyCommands {
         return found;
     }
 
-    /** Null if the command has to wait for the log. */
-    private @Nullable Move execute(RespCommandContext call, Order order) {
+    private void execute(RespCommandContext call, Order order, Consumer<Move> reply) {
         KeyMoveService moves = kv.moves();
-        return call.hasLogSpace(moves.logBytes(order)) ? moves.execute(order) : null;
+        KeyMoveService.StagedMove staged = moves.stage(order);
+        if (staged == null) {
+            if (call.hasLogSpace(moves.logBytes(order))) {
+                reply.accept(moves.execute(order));
+            }
+            return;
+        }
+        call.run(new ResumableCommand() {
+            @Override
+            public boolean step(RespCommandContext request) {
+                boolean isLast = staged.step() && request.hasLogSpace(moves.logBytes(order));
+                if (isLast) {
+                    reply.accept(staged.execute());
+                }
+                return isLast;
+            }
+
+            @Override
+            public void close() {
+                staged.close();
+            }
+        });
     }
 
     private void expire(RespCommandContext call, ExpiryOption unit) {

@@ -115,7 +115,12 @@ final class SingleKeyRestHandlers {
     private void rename(CommandCall call) {
         store.key(call);
         store.destination(call);
-        replies.moved(call.out(), store.rename(call.payload().flag(KvFields.RENAME_NX)));
+        new JsonKeyMove(
+                        store,
+                        replies,
+                        KeyMoveService.Kind.RENAME,
+                        !call.payload().flag(KvFields.RENAME_NX))
+                .start(call);
     }
 
     private void deadline(CommandCall call) {

@@ -143,23 +143,15 @@ public final class SharedGroupService {
     }
 
     /**
-     * Deletes a consumer. The outcome's number is how many events were pending for it; rejected with CONSUMER_NOT_FOUND.
+     * Deletes a consumer, in steps. The outcome's number is how many of its pending events the step has handled; it is the last step if
+     * the number of the outcome's only item is 0. Rejected with CONSUMER_NOT_FOUND.
      *
      * @param releases whether its pending events become available to other consumers; otherwise they count as acknowledged
      */
     public OperationOutcome deleteConsumer(
             NativeRange room, NativeRange group, NativeRange consumer, boolean releases) {
-        var operation = new SharedGroupOperation.DeleteConsumer(
-                Bytes.of(room), name(group), name(consumer), releases, ITEMS_PER_OPERATION);
-        long removed = 0;
-        while (true) {
-            OperationOutcome outcome = execute(operation);
-            removed += outcome.number();
-            if (outcome.rejection() != null || outcome.itemNumber(0) == 0) {
-                outcome.number(removed);
-                return outcome;
-            }
-        }
+        return execute(new SharedGroupOperation.DeleteConsumer(
+                Bytes.of(room), name(group), name(consumer), releases, ITEMS_PER_OPERATION));
     }
 
     /**

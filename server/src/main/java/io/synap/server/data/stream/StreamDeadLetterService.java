@@ -46,25 +46,12 @@ public final class StreamDeadLetterService {
         return execute(new SharedGroupOperation.ControlRedrive(Bytes.of(room), SharedGroupService.name(group), action));
     }
 
-    /** Removes dead letters; the outcome's number is how many. For offsets, its items contain EVENT_NOT_FOUND. */
-    public OperationOutcome purge(NativeRange room, NativeRange group, Selection selection) {
-        if (selection instanceof Selection.Offsets) {
-            return purge(room, group, selection, 0, 0);
-        }
-        long purged = 0;
-        long from = 0;
-        while (true) {
-            OperationOutcome outcome = purge(room, group, selection, from, ITEMS_PER_OPERATION);
-            purged += outcome.number();
-            if (outcome.rejection() != null || outcome.itemNumber(0) < 0) {
-                outcome.number(purged);
-                return outcome;
-            }
-            from = outcome.itemNumber(0);
-        }
-    }
-
-    private OperationOutcome purge(NativeRange room, NativeRange group, Selection selection, long from, int itemsMax) {
+    /**
+     * Removes dead letters; the outcome's number is how many. For offsets, its items contain EVENT_NOT_FOUND. Matching ones are removed in
+     * steps: the number of the outcome's only item is the offset for the next step, or -1 after the last.
+     */
+    public OperationOutcome purge(NativeRange room, NativeRange group, Selection selection, long from) {
+        int itemsMax = selection instanceof Selection.Offsets ? 0 : ITEMS_PER_OPERATION;
         return execute(new SharedGroupOperation.Purge(
                 Bytes.of(room), SharedGroupService.name(group), selection, from, itemsMax));
     }

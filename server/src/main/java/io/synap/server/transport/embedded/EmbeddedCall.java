@@ -220,6 +220,11 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         }
     }
 
+    @Override
+    protected void awaitsOwnWrite(boolean waits) {
+        awaitsLogCapacity(waits);
+    }
+
     /** Later calls go on, because they can be those of other clients. */
     @Override
     protected void awaitsHistory(boolean waits) {

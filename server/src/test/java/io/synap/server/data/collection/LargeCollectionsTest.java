@@ -141,6 +141,23 @@ class LargeCollectionsTest {
     }
 
     @Test
+    void aLargePopTakesMembersFromAllOfTheSet() throws IOException {
+        add("SADD", "s", numbers(0, SIZE / 2));
+        List<?> inOrder = list(client.call("SMEMBERS", "s"));
+        Set<Object> popped = new HashSet<>(list(client.call("SPOP", "s", "10000")));
+
+        assertThat(popped.size()).isEqualTo(10_000);
+        assertThat(client.call("SCARD", "s")).isEqualTo(SIZE / 2 - 10_000L);
+        assertThat(list(client.call("SMEMBERS", "s")).stream().noneMatch(popped::contains))
+                .isTrue();
+        // Eleven standard deviations around 5,000.
+        assertThat(inOrder.subList(0, SIZE / 4).stream()
+                        .filter(popped::contains)
+                        .count())
+                .isBetween(4_500L, 5_500L);
+    }
+
+    @Test
     void allPairsOfMembersAreAboutEquallyLikely() throws IOException {
         add("SADD", "s", numbers(0, 5));
         Map<List<?>, Integer> counts = new HashMap<>();

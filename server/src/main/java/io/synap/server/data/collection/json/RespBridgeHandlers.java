@@ -258,6 +258,10 @@ public final class RespBridgeHandlers {
             write(job, encoded.resultNow(), call.out(), writer);
             return;
         }
+        // The client must be able to kill its script.
+        if (job.spec().writes() && job.spec().family() != CommandFamily.SCRIPT) {
+            call.holdLaterCommands();
+        }
         call.await(encoded, later -> {
             // Other replies have run between its slices.
             access.observeAll();

@@ -86,22 +86,21 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     @Override
+    void store(RespCommandContext request) {
+        KeyspaceEventType event = form == GeoQuery.Form.GEOSEARCHSTORE
+                ? KeyspaceEventType.GEOSEARCHSTORE
+                : KeyspaceEventType.GEORADIUSSTORE;
+        storeRows(request, event, count(), query.storesDistance ? this::distance : RespGeoSearchCommand::position);
+    }
+
+    @Override
     protected void finish(RespCommandContext request) {
-        int count = (int) Math.min(rows.size(), query.count);
-        if (query.destination > 0) {
-            KeyspaceEventType event = form == GeoQuery.Form.GEOSEARCHSTORE
-                    ? KeyspaceEventType.GEOSEARCHSTORE
-                    : KeyspaceEventType.GEORADIUSSTORE;
-            store(
-                    request,
-                    query.destination,
-                    event,
-                    count,
-                    query.storesDistance ? this::distance : RespGeoSearchCommand::position);
-        } else {
-            request.reply().array(count);
-            reply(request, count, this::write);
-        }
+        request.reply().array(count());
+        reply(request, count(), this::write);
+    }
+
+    private int count() {
+        return (int) Math.min(rows.size(), query.count);
     }
 
     private double distance(long row) {

@@ -12,12 +12,12 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.data.collection.CollectionArgumentParser;
-import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** SORT and SORT_RO. Confined to one event loop; an instance is one command. */
 final class RespSortCommand extends SortedResultCommand {
@@ -221,18 +221,16 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
+    void store(RespCommandContext request) {
+        LongSupplier stored = values.iterator();
+        store(request, ValueType.LIST, KeyspaceEventType.SORTSTORE, values.size(), out -> {
+            long value = stored.getAsLong();
+            out.member(value + 1, Math.max(0, OffHeapMemberBuffer.length(value) - 1));
+        });
+    }
+
+    @Override
     protected void finish(RespCommandContext request) {
-        if (options.destination > 0) {
-            try (LargeOperationBuilder out =
-                    replace(keys, request, options.destination, ValueType.LIST, values.size())) {
-                long value = values.first();
-                for (int i = 0; i < values.size(); i++, value = OffHeapMemberBuffer.next(value)) {
-                    out.next().member(value + 1, Math.max(0, OffHeapMemberBuffer.length(value) - 1));
-                }
-                write(request, out, KeyspaceEventType.SORTSTORE, values.size());
-            }
-            return;
-        }
         request.reply().array(values.size());
         OffHeapMemberBuffer replied = values;
         values = new OffHeapMemberBuffer();

@@ -211,14 +211,17 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     @Override
+    void store(RespCommandContext request) {
+        storeRows(request, KeyspaceEventType.valueOf(kind + "STORE"), rows.size(), SortBuffer::score);
+    }
+
+    @Override
     protected void finish(RespCommandContext request) {
-        switch (result) {
-            case COUNTED -> request.reply().integer(counted);
-            case STORED -> store(request, 1, KeyspaceEventType.valueOf(kind + "STORE"), rows.size(), SortBuffer::score);
-            case REPLIED -> {
-                var _ = RespSortedSetCommands.beginList(request.reply(), rows.size(), withScores);
-                reply(request, rows.size(), this::write);
-            }
+        if (result == Result.COUNTED) {
+            request.reply().integer(counted);
+        } else {
+            var _ = RespSortedSetCommands.beginList(request.reply(), rows.size(), withScores);
+            reply(request, rows.size(), this::write);
         }
     }
 

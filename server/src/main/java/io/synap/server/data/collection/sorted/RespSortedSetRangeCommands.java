@@ -7,10 +7,8 @@ import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.sorted.SortedSetRangeQuery.Unit;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 import org.jspecify.annotations.Nullable;
 
@@ -42,12 +40,7 @@ final class RespSortedSetRangeCommands {
         onKey.add(
                 SortedSetDescriptors.ZREMRANGEBYLEX,
                 request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX));
-        RespCommandHandler store = locked(2, this::store);
-        table.add(SortedSetDescriptors.ZRANGESTORE, request -> {
-            if (CollectionAccessor.hasLogSpace(request)) {
-                store.execute(request);
-            }
-        });
+        table.add(SortedSetDescriptors.ZRANGESTORE, request -> request.run(new RespRangeStoreCommand(keys, request)));
     }
 
     private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
@@ -55,18 +48,6 @@ final class RespSortedSetRangeCommands {
         CollectionCursor items = keys.read(request, 1, SORTED_SET);
         query.select(request, items);
         query.reply(request, items);
-    }
-
-    private void store(RespCommandContext request) {
-        query.parse(request, 3, null, false, true);
-        CollectionCursor items = keys.read(request, 2, SORTED_SET);
-        query.select(request, items);
-        try (LargeOperationBuilder out = SortedResultCommand.replace(keys, request, 1, SORTED_SET, query.count())) {
-            for (long i = 0; i < query.count() && (i == 0 ? items.seek(query.first()) : items.next()); i++) {
-                out.next().member(items.member(), items.memberLength()).score(items.score());
-            }
-            SortedResultCommand.write(request, out, KeyspaceEventType.ZRANGESTORE, query.count());
-        }
     }
 
     private void count(RespCommandContext request, Unit unit) {

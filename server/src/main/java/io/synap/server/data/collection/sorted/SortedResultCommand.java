@@ -8,19 +8,20 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionAccessor;
-import io.synap.server.data.collection.LargeOperationBuilder;
 import io.synap.server.data.collection.OffHeapMemberBuffer;
 import io.synap.server.data.collection.SlicedCollectionCommand;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.util.List;
+import java.util.PrimitiveIterator;
 import java.util.function.LongToDoubleFunction;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
 
 /** A command that collects rows from its sources and sorts them. Confined to one event loop; an instance is one command. */
 abstract class SortedResultCommand extends SlicedCollectionCommand {
-    /** A result is stored in one step under the lock of its shard, so even a short member counts as this size. */
+    /** A result may be stored in one step under the lock of its shard, so even a short member counts as this size. */
     private static final int MEMBER_BYTES = 64;
 
     /** About a million members. */
@@ -49,6 +50,9 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     /** Does a step of what follows, and returns whether it was the last. */
     abstract boolean sort(RespCommandContext request);
 
+    /** Starts to store the sorted result, if the command has a destination. */
+    abstract void store(RespCommandContext request);
+
     @Override
     protected final void start(List<CollectionCursor> retained) {
         sources = retained;
@@ -66,7 +70,11 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
         }
         steps++;
         collected = collected || collect(request);
-        return collected && sort(request);
+        boolean isComplete = collected && sort(request);
+        if (isComplete && hasDestination()) {
+            store(request);
+        }
+        return isComplete;
     }
 
     @Override
@@ -108,30 +116,15 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
         }
     }
 
-    /** Replaces a key with the first rows, and replies with their number. */
-    void store(RespCommandContext request, int key, KeyspaceEventType event, int count, LongToDoubleFunction score) {
-        try (LargeOperationBuilder out = replace(keys, request, key, SORTED_SET, count)) {
-            for (int place = 0; place < count; place++) {
-                long row = rows.row(place);
-                out.next()
-                        .member(row, OffHeapMemberBuffer.length(row))
-                        .score(RespSortedSetCommands.stored(score.applyAsDouble(row)));
-            }
-            write(request, out, event, count);
-        }
-    }
-
-    /** Starts the operation that stores a result; its members and {@link #write} follow. */
-    static LargeOperationBuilder replace(
-            CollectionAccessor keys, RespCommandContext request, int key, ValueType type, long count) {
+    /** Stores the first rows as a sorted set. */
+    void storeRows(RespCommandContext request, KeyspaceEventType event, int count, LongToDoubleFunction score) {
         checkStored(request, count);
-        return new LargeOperationBuilder(
-                request, keys.writer().replace(type, request.key(key), request.length(key), 0, 0));
-    }
-
-    static void write(RespCommandContext request, LargeOperationBuilder out, KeyspaceEventType event, long count) {
-        var _ = CollectionAccessor.write(request, count == 0 ? KeyspaceEventType.DEL : event, out.end());
-        request.reply().integer(count);
+        PrimitiveIterator.OfInt places = IntStream.range(0, count).iterator();
+        store(request, SORTED_SET, event, count, out -> {
+            long row = rows.row(places.nextInt());
+            out.member(row, OffHeapMemberBuffer.length(row))
+                    .score(RespSortedSetCommands.stored(score.applyAsDouble(row)));
+        });
     }
 
     /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */

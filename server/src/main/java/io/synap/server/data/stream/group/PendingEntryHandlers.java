@@ -17,7 +17,9 @@ import io.synap.server.core.dispatch.CommandCall;
 import io.synap.server.core.dispatch.CommandRegistry;
 import io.synap.server.core.dispatch.ListPagination;
 import io.synap.server.core.dispatch.OperationOutcomes;
+import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.security.OperationRequester;
+import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
@@ -205,10 +207,43 @@ public final class PendingEntryHandlers {
     private void purge(CommandCall call) {
         store.shared(call);
         JsonObjectReader fields = call.payload();
-        store.requireLogCapacity(1024);
         Selection selection =
                 fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
-        OperationOutcome outcome = OperationOutcomes.checked(deadLetters.purge(store.room(), store.group, selection));
-        call.out().beginObject().name("purged").number(outcome.number()).endObject();
+        Purge purge = new Purge(selection);
+        if (!purge.write(call.out())) {
+            call.holdLaterCommands();
+            call.defer(purge);
+        }
+    }
+
+    /** Removes dead letters, for a time slice in each turn of the event loop. */
+    private final class Purge implements SlicedReplyWriter {
+        private final byte[] room = store.room().toArray();
+        private final byte[] group = store.group.toArray();
+        private final Selection selection;
+        private long from;
+        private long purged;
+
+        Purge(Selection selection) {
+            this.selection = selection;
+        }
+
+        @Override
+        public boolean write(ResultEncoder out) {
+            store.room().set(room);
+            store.group.set(group);
+            store.requireLogCapacity(1024);
+            long start = System.nanoTime();
+            do {
+                OperationOutcome outcome =
+                        OperationOutcomes.checked(deadLetters.purge(store.room(), store.group, selection, from));
+                purged += outcome.number();
+                from = selection instanceof Selection.Offsets ? -1 : outcome.itemNumber(0);
+            } while (from >= 0 && System.nanoTime() - start < EventLoopTimeSlices.SLICE_NANOS);
+            if (from < 0) {
+                out.beginObject().name("purged").number(purged).endObject();
+            }
+            return from < 0;
+        }
     }
 }

@@ -12,6 +12,8 @@ import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamEntryWriter;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.ResumableCommand;
+import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,10 @@ final class RespStreamClaimCommands {
     /** Ids that one operation claims, which bounds the size of what it delivers. */
     private static final int IDS_PER_OPERATION = 64;
 
+    /** A claim with more ids yields to other clients. */
+    private static final int IDS_PER_STEP = 2048;
+
+    private static final int FIRST_ID = 5;
     private static final int COUNT_DEFAULT = 100;
     private static final long COUNT_MAX = Long.MAX_VALUE / 16;
 
@@ -35,23 +41,44 @@ final class RespStreamClaimCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(SharedGroupDescriptors.XCLAIM, this::claim);
+        table.resumable().add(SharedGroupDescriptors.XCLAIM, this::claim);
         table.add(SharedGroupDescriptors.XAUTOCLAIM, this::autoClaim);
     }
 
     private void claim(RespCommandContext call) {
         scope.require(call, 1, 2);
         long idleMillis = idle(call, "Invalid min-idle-time argument for XCLAIM");
-        List<Target.Id> ids = new ArrayList<>();
-        int end = 5;
+        int end = FIRST_ID;
         while (end < call.count() && id.read(call.argument(end), 0)) {
-            ids.add(new Target.Id(id.millis(), id.sequence()));
             end++;
         }
-        Claim options = options(call, end, idleMillis);
-        RespReplyEncoder events = call.loop().newReply(call.reply().isResp3());
-        int[] claimed = {0};
-        try {
+        call.run(new ClaimSteps(end, options(call, end, idleMillis)));
+    }
+
+    /** The ids that are done are in the command's progress, so that it continues after a wait for a shard. */
+    private final class ClaimSteps implements ResumableCommand {
+        private final int end;
+        private final Claim options;
+
+        ClaimSteps(int end, Claim options) {
+            this.end = end;
+            this.options = options;
+        }
+
+        @Override
+        public boolean step(RespCommandContext call) {
+            SlicedCommandProgress progress = call.progress();
+            int from = FIRST_ID + progress.next() - 1;
+            int to = call.isAtomic() ? end : Math.min(end, from + IDS_PER_STEP);
+            if (from > FIRST_ID && !call.hasLogSpace((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
+                return false;
+            }
+            List<Target.Id> ids = new ArrayList<>();
+            for (int i = from; i < to; i++) {
+                var _ = id.read(call.argument(i), 0);
+                ids.add(new Target.Id(id.millis(), id.sequence()));
+            }
+            RespReplyEncoder events = progress.gathered(call);
             deliveries.together(
                     List.of(call.arguments().bytes(1)),
                     () -> inParts(
@@ -63,13 +90,16 @@ final class RespStreamClaimCommands {
                                     options,
                                     part,
                                     ShardAccessor.noSink())),
-                    () -> inParts(ids, part -> claimed[0] += claim(call, options, part, events)));
-            call.reply().array(claimed[0]);
-            call.reply().append(events);
-        } catch (Throwable failed) {
-            events.discard();
-            throw failed;
+                    () -> inParts(ids, part -> progress.addResults(part.size(), claim(call, options, part, events))));
+            if (to == end) {
+                call.reply().array((int) progress.total());
+                call.reply().append(events);
+            }
+            return to == end;
         }
+
+        @Override
+        public void close() {}
     }
 
     private static void inParts(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {

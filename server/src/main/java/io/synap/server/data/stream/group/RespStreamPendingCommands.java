@@ -17,27 +17,13 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
-import org.jspecify.annotations.Nullable;
 
 /** XACK and XPENDING: acknowledges and lists pending events. Confined to one event loop. */
 final class RespStreamPendingCommands {
-    /** Pending events that are visited while the shard stays locked. */
-    private static final int SLICE = 256;
-
     private final RespConsumerGroupContext scope;
     private final SharedGroupDeliveryService deliveries;
     private final RespStreamReader reader;
     private final StreamIdCodec start = new StreamIdCodec();
-    private final StreamIdCodec end = new StreamIdCodec();
-
-    // The list that XPENDING is writing.
-    private @Nullable RespReplyEncoder target;
-    private @Nullable SharedConsumerGroup group;
-    private long idleMillis;
-    private long left;
-    private long now;
-    private int listed;
-    private boolean ended;
 
     RespStreamPendingCommands(RespConsumerGroupContext scope) {
         this.scope = scope;
@@ -47,7 +33,7 @@ final class RespStreamPendingCommands {
 
     void register(RespCommandTable table) {
         table.add(SharedGroupDescriptors.ACK, this::acknowledge);
-        table.add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
+        table.resumable().add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
     }
 
     private void acknowledge(RespCommandContext call) {
@@ -95,27 +81,11 @@ final class RespStreamPendingCommands {
     }
 
     private void pending(RespCommandContext call) {
-        int count = call.count();
-        if (count == 3) {
+        if (call.count() == 3) {
             summary(call);
-            return;
+        } else {
+            call.run(new RespPendingListCommand(reader, call));
         }
-        if (count < 6 || count > 9) {
-            throw RespCommandContext.syntax();
-        }
-        int at = 3;
-        idleMillis = 0;
-        if (call.is(3, "IDLE")) {
-            idleMillis = call.integer(4);
-            if (count < 8) {
-                throw RespCommandContext.syntax();
-            }
-            at = 5;
-        }
-        left = Math.max(0, call.integer(at + 2));
-        RespStreamCommands.readBound(call, at, start, false);
-        RespStreamCommands.readBound(call, at + 1, end, true);
-        list(call, at + 3 < count ? at + 3 : 0);
     }
 
     private void summary(RespCommandContext call) {
@@ -155,78 +125,5 @@ final class RespStreamPendingCommands {
 
     static void id(RespReplyEncoder reply, long pending) {
         RespStreamEntryWriter.id(reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
-    }
-
-    /** Lists pending events in slices, which keeps the shard locked only briefly. */
-    private void list(RespCommandContext call, int consumer) {
-        RespReplyEncoder items = call.loop().newReply(call.reply().isResp3());
-        target = items;
-        now = call.access().now();
-        listed = 0;
-        ended = false;
-        try {
-            long next = 0;
-            boolean first = true;
-            while (next >= 0) {
-                next = slice(call, consumer, first, next);
-                first = false;
-            }
-            call.reply().array(listed);
-            call.reply().append(items);
-        } catch (Throwable failed) {
-            items.discard();
-            throw failed;
-        } finally {
-            target = null;
-            group = null;
-        }
-    }
-
-    private long slice(RespCommandContext call, int consumer, boolean first, long from) {
-        StreamRoom room = reader.openToRead(call.nameAt(1));
-        try {
-            SharedConsumerGroup found = RespConsumerGroupContext.find(room, call.argument(2));
-            if (found == null) {
-                throw RespConsumerGroupContext.missing(call, 1, 2, "");
-            }
-            GroupConsumer only = consumer == 0 ? null : found.consumer(call.address(consumer), call.length(consumer));
-            boolean unknown = consumer != 0 && only == null;
-            long offset = first ? found.pendingCeilingOfId(start.millis(), start.sequence()) : from;
-            if (unknown || left == 0 || offset < 0) {
-                return -1;
-            }
-            group = found;
-            long next = found.visitPending(only, offset, SLICE, this::visit);
-            return left == 0 || ended ? -1 : next;
-        } finally {
-            reader.close();
-        }
-    }
-
-    /** Adds an event to the list; returns false when the list is complete. */
-    private boolean visit(long pending) {
-        SharedConsumerGroup of = group;
-        RespReplyEncoder reply = target;
-        ended = StreamIdCodec.compare(
-                        PendingStreamEntry.idMillis(pending),
-                        PendingStreamEntry.idNumber(pending),
-                        end.millis(),
-                        end.sequence())
-                > 0;
-        if (of == null || reply == null || ended || left == 0) {
-            return false;
-        }
-        long idle = Math.max(0, now - PendingStreamEntry.deliveredAt(pending));
-        if (idle >= idleMillis) {
-            GroupConsumer holder = of.holder(pending);
-            reply.array(4);
-            id(reply, pending);
-            reply.bulk(holder == null ? new byte[0] : holder.name());
-            reply.integer(idle);
-            reply.integer(PendingStreamEntry.deliveries(pending));
-            listed++;
-            left--;
-        }
-        return true;
     }
 }

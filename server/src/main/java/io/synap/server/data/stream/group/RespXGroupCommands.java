@@ -9,6 +9,7 @@ import io.synap.server.data.stream.SharedGroupService;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.SubcommandDispatcher;
 import java.util.function.Supplier;
 
@@ -126,11 +127,23 @@ final class RespXGroupCommands {
 
     private void deleteConsumer(RespCommandContext call) {
         requireGroup(call);
-        OperationOutcome outcome = groups.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
-        if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
-            call.reply().integer(0);
-        } else if (!call.rejected(outcome)) {
-            call.reply().integer(outcome.number());
+        SlicedCommandProgress progress = call.progress();
+        while (true) {
+            OperationOutcome outcome = groups.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
+            if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
+                break;
+            }
+            if (call.rejected(outcome)) {
+                return;
+            }
+            progress.add((int) outcome.number());
+            if (outcome.itemNumber(0) == 0) {
+                break;
+            }
+            if (call.isSliceOver((int) outcome.number())) {
+                return;
+            }
         }
+        call.reply().integer(progress.total());
     }
 }

@@ -1,0 +1,101 @@
+package io.synap.server.data.stream.group;
+
+import io.synap.engine.stream.GroupConsumer;
+import io.synap.engine.stream.PendingStreamEntry;
+import io.synap.engine.stream.SharedConsumerGroup;
+import io.synap.engine.stream.StreamRoom;
+import io.synap.server.data.stream.StreamIdCodec;
+import io.synap.server.data.stream.event.RespStreamCommands;
+import io.synap.server.data.stream.event.RespStreamReader;
+import io.synap.server.transport.resp.RespCommandContext;
+import io.synap.server.transport.resp.ResumableCommand;
+import io.synap.server.transport.resp.codec.RespReplyEncoder;
+
+/** XPENDING with a range. Events that change between two steps may be missing. Confined to one event loop; an instance is one command. */
+final class RespPendingListCommand implements ResumableCommand {
+    private final RespStreamReader reader;
+    private final StreamIdCodec start = new StreamIdCodec();
+    private final StreamIdCodec end = new StreamIdCodec();
+    private final long idleMillis;
+    private final long countMax;
+    /** The argument with the consumer; 0 for none. */
+    private final int consumer;
+
+    private final RespReplyEncoder items;
+    private int listed;
+    private boolean isPastEnd;
+    /** The offset at which the next step begins; -1 for the first step. */
+    private long next = -1;
+
+    RespPendingListCommand(RespStreamReader reader, RespCommandContext call) {
+        this.reader = reader;
+        int count = call.count();
+        if (count < 6 || count > 9) {
+            throw RespCommandContext.syntax();
+        }
+        int at = call.is(3, "IDLE") ? 5 : 3;
+        idleMillis = at == 5 ? call.integer(4) : 0;
+        if (count < at + 3) {
+            throw RespCommandContext.syntax();
+        }
+        countMax = Math.max(0, call.integer(at + 2));
+        RespStreamCommands.readBound(call, at, start, false);
+        RespStreamCommands.readBound(call, at + 1, end, true);
+        consumer = at + 3 < count ? at + 3 : 0;
+        items = call.progress().gathered(call);
+        // After a wait for the shard the command starts again.
+        items.discard();
+    }
+
+    @Override
+    public boolean step(RespCommandContext call) {
+        StreamRoom room = reader.openToRead(call.nameAt(1));
+        try {
+            SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(2));
+            if (group == null) {
+                throw RespConsumerGroupContext.missing(call, 1, 2, "");
+            }
+            GroupConsumer only = consumer == 0 ? null : group.consumer(call.address(consumer), call.length(consumer));
+            long from = next < 0 ? group.pendingCeilingOfId(start.millis(), start.sequence()) : next;
+            long now = call.access().now();
+            next = from < 0 || (consumer != 0 && only == null)
+                    ? -1
+                    : group.visitPending(only, from, ITEMS, pending -> visit(group, pending, now));
+        } finally {
+            reader.close();
+        }
+        if (next >= 0 && !isPastEnd && listed < countMax) {
+            return false;
+        }
+        call.reply().array(listed);
+        call.reply().append(items);
+        return true;
+    }
+
+    /** Adds an event to the list; returns false when the list is complete. */
+    private boolean visit(SharedConsumerGroup group, long pending, long now) {
+        isPastEnd = StreamIdCodec.compare(
+                        PendingStreamEntry.idMillis(pending),
+                        PendingStreamEntry.idNumber(pending),
+                        end.millis(),
+                        end.sequence())
+                > 0;
+        if (isPastEnd || listed == countMax) {
+            return false;
+        }
+        long idle = Math.max(0, now - PendingStreamEntry.deliveredAt(pending));
+        if (idle >= idleMillis) {
+            GroupConsumer holder = group.holder(pending);
+            items.array(4);
+            RespStreamPendingCommands.id(items, pending);
+            items.bulk(holder == null ? new byte[0] : holder.name());
+            items.integer(idle);
+            items.integer(PendingStreamEntry.deliveries(pending));
+            listed++;
+        }
+        return true;
+    }
+
+    @Override
+    public void close() {}
+}
