@@ -1,11 +1,12 @@
 package io.synap.engine;
 
+import io.synap.engine.kv.BTreePrefetcher;
 import io.synap.engine.kv.HashTableSegment;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.engine.memory.CacheLineLoader;
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.memory.RawMemory;
 
 /**
  * Prefetches the memory that the next operations will read into the CPU caches. Confined to one thread.
@@ -22,20 +23,29 @@ public final class CpuCachePrefetcher {
     /** The maximum number of keys loaded together: more than the reads that a core can have in progress. */
     public static final int KEYS_MAX = 32;
 
-    private static final int LINE_BYTES = 64;
-
     /** Cache lines loaded per entry; the processor itself prefetches the rest. */
     private static final int ENTRY_LINES_MAX = 6;
 
+    private static final int LINE_BYTES = CacheLineLoader.LINE_BYTES;
+
     private final StorageEngine engine;
+    private final CacheLineLoader lines = new CacheLineLoader(KEYS_MAX * ENTRY_LINES_MAX);
+    private final BTreePrefetcher trees = new BTreePrefetcher(KEYS_MAX, lines);
+
     private final int[] shards = new int[KEYS_MAX];
     private final long[] hashes = new long[KEYS_MAX];
+    /** 0 for a key whose shard is not locked. */
     private final long[] segments = new long[KEYS_MAX];
-    private final long[] lines = new long[KEYS_MAX * ENTRY_LINES_MAX];
+    /** Probably the entry of the key, else another one of its shard, or 0. */
+    private final long[] entries = new long[KEYS_MAX];
+
     private int count;
-    /** Stores a result of the reads, so that the compiler does not remove them. */
-    @SuppressWarnings("unused")
-    private long used;
+
+    // The members, each with the index of its key.
+    private final long[] members = new long[KEYS_MAX];
+    private final int[] memberLengths = new int[KEYS_MAX];
+    private final int[] memberKeys = new int[KEYS_MAX];
+    private int memberCount;
 
     public CpuCachePrefetcher(StorageEngine engine) {
         this.engine = engine;
@@ -43,34 +53,54 @@ public final class CpuCachePrefetcher {
 
     /** Adds a key unless it is the same as the last; at most {@link #KEYS_MAX} before the next {@link #load}. */
     public void add(long key, int keyLength) {
-        int index = HashSlots.shardOf(key, keyLength);
-        shards[count] = index;
-        hashes[count] = KeyHash.hash(key, keyLength, engine.hashSeed);
-        count += count > 0 && hashes[count] == hashes[count - 1] ? 0 : 1;
+        long hash = KeyHash.hash(key, keyLength, engine.hashSeed);
+        if (count == 0 || hash != hashes[count - 1]) {
+            shards[count] = HashSlots.shardOf(key, keyLength);
+            hashes[count++] = hash;
+        }
     }
 
-    /** The number of added keys. */
-    public int size() {
-        return count;
+    /** Adds a field or member of the last key; at most one for each {@link #add}. Its memory must stay until {@link #load}. */
+    public void addMember(long member, int length) {
+        members[memberCount] = member;
+        memberLengths[memberCount] = length;
+        memberKeys[memberCount++] = count - 1;
     }
 
-    /** Removes the added keys. */
+    /** Whether {@link #load} can save time: there are several keys, or several members of one large collection. */
+    public boolean isUseful(int database) {
+        if (count != 1 || memberCount < 2) {
+            return count > 1;
+        }
+        long locked = tryLock();
+        try {
+            long segment = segment(0, locked, database);
+            return segment != 0 && BTreePrefetcher.accepts(HashTableSegment.findTag(segment, hashes[0]));
+        } finally {
+            unlock(locked);
+        }
+    }
+
+    /** Removes the added keys and members. */
     public void clear() {
         count = 0;
+        memberCount = 0;
     }
 
-    /** Loads the memory of the added keys, and removes them. */
+    /** Loads the memory of the added keys and members, and removes them. */
     public void load(int database) {
         long locked = tryLock();
         try {
-            findSlots(locked, database);
-            read(0, count);
-            int entryLines = findEntries();
-            read(0, entryLines);
-            read(entryLines, findValues(entryLines));
+            loadSlots(locked, database);
+            loadEntries();
+            loadValues();
+            for (int i = 0; i < memberCount; i++) {
+                trees.add(entries[memberKeys[i]], members[i], memberLengths[i]);
+            }
+            trees.load();
         } finally {
             unlock(locked);
-            count = 0;
+            clear();
         }
     }
 
@@ -91,59 +121,53 @@ public final class CpuCachePrefetcher {
         }
     }
 
-    /** Finds the segments of the keys, and the slots where their searches start. Drops the keys of shards that are not locked. */
-    private void findSlots(long locked, int database) {
-        int kept = 0;
-        for (int i = 0; i < count; i++) {
-            ShardDatabase present = engine.shard(shards[i]).databases().find(database);
-            if ((locked & (1L << shards[i])) != 0 && present != null) {
-                hashes[kept] = hashes[i];
-                segments[kept] = present.keys.table.segment(hashes[i]);
-                lines[kept] = HashTableSegment.homeAddress(segments[kept], hashes[i]);
-                kept++;
-            }
-        }
-        count = kept;
+    private long segment(int key, long locked, int database) {
+        ShardDatabase present = (locked & (1L << shards[key])) == 0
+                ? null
+                : engine.shard(shards[key]).databases().find(database);
+        return present == null ? 0 : present.keys.table.segment(hashes[key]);
     }
 
-    /** Finds the first two lines of each entry, which are all of a small one. Returns the number of lines. */
-    private int findEntries() {
-        int found = 0;
+    /** Loads the slots where the searches start. */
+    private void loadSlots(long locked, int database) {
         for (int i = 0; i < count; i++) {
-            long entry = HashTableSegment.findTag(segments[i], hashes[i]);
+            segments[i] = segment(i, locked, database);
+            if (segments[i] != 0) {
+                lines.add(HashTableSegment.homeAddress(segments[i], hashes[i]));
+            }
+        }
+        lines.load();
+    }
+
+    /** Loads the first two lines of each entry, which are all of a small one. */
+    private void loadEntries() {
+        for (int i = 0; i < count; i++) {
+            long entry = segments[i] == 0 ? 0 : HashTableSegment.findTag(segments[i], hashes[i]);
+            entries[i] = entry;
             if (entry != 0) {
-                lines[found++] = entry;
+                lines.add(entry);
                 // The memory after the entry's page may not be mapped.
-                lines[found++] = Math.min(entry + LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1));
+                lines.add(Math.min(entry + LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1)));
             }
         }
-        return found;
+        lines.load();
     }
 
-    /** Finds the further lines of these entries' values, and puts them after the others. Returns the end of all. */
-    private int findValues(int entryLines) {
-        int found = entryLines;
-        for (int i = 0; i < entryLines; i += 2) {
-            long entry = lines[i];
-            long end = KeyValueEntry.isLarge(entry) ? 0 : KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry);
+    /** Loads the further lines of the entries' values. */
+    private void loadValues() {
+        for (int i = 0; i < count; i++) {
+            long entry = entries[i];
+            if (entry == 0 || KeyValueEntry.isLarge(entry)) {
+                continue;
+            }
             long first = entry & -LINE_BYTES;
-            end = Math.min(end, first + ENTRY_LINES_MAX * LINE_BYTES);
+            long end = Math.min(
+                    KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry),
+                    first + ENTRY_LINES_MAX * LINE_BYTES);
             for (long at = first + 2 * LINE_BYTES; at < end; at += LINE_BYTES) {
-                lines[found++] = at;
+                lines.add(at);
             }
         }
-        return found;
-    }
-
-    /**
-     * Java has no instruction to prefetch, and a plain read stays in the processor's window until its data arrives. The loop does
-     * nothing else, so that all its reads fit into that window.
-     */
-    private void read(int from, int to) {
-        long sum = 0;
-        for (int i = from; i < to; i++) {
-            sum += RawMemory.getByte(lines[i]);
-        }
-        used += sum;
+        lines.load();
     }
 }

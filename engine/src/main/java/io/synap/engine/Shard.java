@@ -64,6 +64,9 @@ public final class Shard implements CollectionCursor.Owner {
     /** Counts the changes that open images cannot follow. */
     long replacements;
 
+    /** Repeats the state of the placement, which every command asks for. */
+    volatile boolean served = true;
+
     private @Nullable Readiness readiness;
     private long sequence;
     final ShardDatabases databases;
@@ -127,7 +130,7 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** Whether clients use the shard on this node. From any thread. */
     public boolean isServed() {
-        return moves.placement().state() == ShardPlacement.State.SERVED;
+        return served;
     }
 
     /** The sequence of the last operation of a move; 0 if there was none. */

@@ -98,6 +98,12 @@ final class ShardMigrationState {
         }
     }
 
+    private void place(ShardPlacement next) {
+        // Whoever finds that the shard is not served asks the placement why.
+        placement = next;
+        shard.served = next.state() == ShardPlacement.State.SERVED;
+    }
+
     ShardPlacement placement() {
         return placement;
     }
@@ -134,7 +140,7 @@ final class ShardMigrationState {
                     // Nothing is left that has a time, and the group may have taken over an earlier one.
                     now = operationTime;
                 }
-                placement = next;
+                place(next);
                 shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
             }
             case OperationType.MOVE_PIECE ->
@@ -220,7 +226,7 @@ final class ShardMigrationState {
     void restore(long item) {
         body.of(item);
         if (EncodedOperation.type(item) == OperationType.PLACEMENT_ITEM) {
-            placement = OperationCodec.placement(body);
+            place(OperationCodec.placement(body));
             step = body.getLong();
             units.add(description);
         } else if (EncodedOperation.type(item) == OperationType.HOLD_ITEM) {
@@ -257,7 +263,7 @@ final class ShardMigrationState {
     void forget() {
         holds.clear();
         reset();
-        placement = ShardPlacement.FIRST;
+        place(ShardPlacement.FIRST);
         step = 0;
     }
 }

@@ -84,7 +84,8 @@ public final class HashSlots {
      */
     private static int crc16(long address, int length) {
         int head = ((length - 1) & 7) + 1;
-        long bytes = (length >= 8 ? RawMemory.getLong(address) : shortText(address, length)) << (64 - 8 * head);
+        long bytes =
+                (length >= 8 ? RawMemory.getLong(address) : RawMemory.getBytes(address, length)) << (64 - 8 * head);
         long braces = matches(bytes, '{');
         int crc = crc16OfEight(0, bytes);
         for (long at = address + head, end = address + length; at < end; at += 8) {
@@ -93,19 +94,6 @@ public final class HashSlots {
             crc = crc16OfEight(crc, bytes);
         }
         return braces == 0 ? crc : crc | Integer.MIN_VALUE;
-    }
-
-    /** Up to seven bytes, the first one lowest. The reads overlap, and stay within the text. */
-    private static long shortText(long address, int length) {
-        if (length >= 4) {
-            return Integer.toUnsignedLong(RawMemory.getInt(address))
-                    | Integer.toUnsignedLong(RawMemory.getInt(address + length - 4)) << (8 * (length - 4));
-        }
-        if (length >= 2) {
-            return RawMemory.getUnsignedShort(address)
-                    | (long) RawMemory.getUnsignedShort(address + length - 2) << (8 * (length - 2));
-        }
-        return length == 0 ? 0 : RawMemory.getUnsignedByte(address);
     }
 
     /** Eight bytes in one step: each has its own table, so no lookup waits for another. */

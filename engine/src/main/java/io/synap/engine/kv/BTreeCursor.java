@@ -19,6 +19,7 @@ final class BTreeCursor {
     long root;
 
     private final boolean byScore;
+    private final BTreeDescent descent = new BTreeDescent();
     private final CollectionElement compared = new CollectionElement();
 
     /** @param byScore whether the items are ordered by score and member; otherwise by hash and member, or not at all */
@@ -86,19 +87,19 @@ final class BTreeCursor {
         if (root == 0) {
             return false;
         }
-        long page = root;
-        for (int level = height(); level > 0; level--) {
-            int at = BTreePage.lowerBound(page, 1, key);
-            boolean isTie = at < BTreePage.slots(page) && BTreePage.key(page, at) == key;
-            int found = isTie ? searchTies(page, at, key, wanted, tie) : ~at;
-            page = descend(level, page, found >= 0 ? found : ~found - 1);
+        for (descent.begin(root, key); ; ) {
+            long page = descent.page;
+            int level = descent.level;
+            int at = byScore ? BTreePage.lowerBound(page, descent.first(), key) : descent.lowerBoundByHash();
+            int found = descent.hasKeyAt(at) ? searchTies(page, at, key, wanted, tie) : ~at;
+            pages[level] = page;
+            if (level == 0) {
+                slots[0] = found >= 0 ? found : ~found;
+                return found >= 0;
+            }
+            slots[level] = found >= 0 ? found : ~found - 1;
+            descent.descend(slots[level]);
         }
-        int at = BTreePage.lowerBound(page, 0, key);
-        boolean isTie = at < BTreePage.slots(page) && BTreePage.key(page, at) == key;
-        int found = isTie ? searchTies(page, at, key, wanted, tie) : ~at;
-        pages[0] = page;
-        slots[0] = found >= 0 ? found : ~found;
-        return found >= 0;
     }
 
     /** The slot that starts with the wanted item, or the complement of the first one after it. */

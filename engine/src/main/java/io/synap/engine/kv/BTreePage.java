@@ -165,6 +165,21 @@ final class BTreePage {
         return at;
     }
 
+    /** As {@link #lowerBound}, by a linear search from an estimate between {@code from} and the number of slots. */
+    static int lowerBoundNear(long page, int from, long key, int estimate) {
+        long first = slot(page, from);
+        long end = slot(page, slots(page));
+        long at = slot(page, estimate);
+        // The offset in a slot is below the lowest bit of a key, so it does not change these comparisons.
+        while (at < end && RawMemory.getLong(at) < key) {
+            at += SLOT_BYTES;
+        }
+        while (at > first && RawMemory.getLong(at - SLOT_BYTES) >= key) {
+            at -= SLOT_BYTES;
+        }
+        return from + (int) ((at - first) >>> 3);
+    }
+
     /** 1 or 0, without a branch. */
     private static int isBelow(long page, int at, long key) {
         return (int) (((RawMemory.getLong(slot(page, at)) >> 1) - (key >> 1)) >>> 63);
@@ -198,7 +213,7 @@ final class BTreePage {
         RawMemory.putShort(page + USED, (short) (RawMemory.getUnsignedShort(page + USED) + recordBytes));
     }
 
-    private static long slot(long page, int at) {
+    static long slot(long page, int at) {
         return page + HEADER_BYTES + (long) at * SLOT_BYTES;
     }
 }

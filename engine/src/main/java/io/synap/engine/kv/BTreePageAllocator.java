@@ -27,6 +27,9 @@ public final class BTreePageAllocator {
     /** Roots that readers have closed. */
     private final Queue<Long> closed = new ConcurrentLinkedQueue<>();
 
+    /** Set after a root is added to {@link #closed}, and cleared before that is drained. */
+    private volatile boolean hasClosed;
+
     private long unused;
     private long allocated;
     /** The most pages that were allocated at once since the last compaction. */
@@ -142,11 +145,16 @@ public final class BTreePageAllocator {
     void releaseLater(long page) {
         if (page != 0) {
             closed.add(page);
+            hasClosed = true;
         }
     }
 
     /** Drops the references that readers have released; so a tree that was read is changed in place again. */
     void releaseClosed() {
+        if (!hasClosed) {
+            return;
+        }
+        hasClosed = false;
         for (Long root = closed.poll(); root != null; root = closed.poll()) {
             release(root);
         }

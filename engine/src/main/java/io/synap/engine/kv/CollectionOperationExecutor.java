@@ -125,7 +125,9 @@ public final class CollectionOperationExecutor {
         if (draft.isChanged() || (present != kept && verb == CollectionVerb.PUT)) {
             draft.store(size, version, deadline, now);
             outcome.applied(size == 0 ? 0 : version);
-            var _ = draft.leftovers.remove(verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * number : 0);
+            if (type == ValueType.SORTED_SET) {
+                var _ = draft.leftovers.remove(verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * number : 0);
+            }
         }
         outcome.number(number);
         outcome.item(null, changed);

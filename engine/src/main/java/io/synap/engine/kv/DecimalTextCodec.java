@@ -9,15 +9,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and formats numbers like Redis. Thread-safe, no state.
+ * Parses and formats decimal numbers like Redis. Thread-safe, no state.
  *
- * <p>Source: Redis, {@code util.c}, string2ll, string2ld and ld2string. Decimal numbers are computed exactly and
+ * <p>Source: Redis, {@code util.c}, string2ld and ld2string. Decimal numbers are computed exactly and
  * rounded to 17 places, so every machine gets the same result. Redis' hexadecimal floats are not supported.
  */
 public final class DecimalTextCodec {
-    /** The length of the longest 64-bit integer. */
-    static final int INTEGER_BYTES_MAX = 20;
-
     /** A longer text is not accepted as a number. */
     static final int DECIMAL_BYTES_MAX = 5119;
 
@@ -29,58 +26,6 @@ public final class DecimalTextCodec {
     private static final Pattern INFINITY = Pattern.compile("[+-]?inf(?:inity)?", Pattern.CASE_INSENSITIVE);
 
     private DecimalTextCodec() {}
-
-    /** Whether the text is a 64-bit integer without a plus sign, spaces, leading zeros or a negative zero. */
-    static boolean isInteger(long address, int length) {
-        if (length == 0 || length > INTEGER_BYTES_MAX) {
-            return false;
-        }
-        boolean negative = RawMemory.getByte(address) == '-';
-        int first = negative ? 1 : 0;
-        if (length == first) {
-            return false;
-        }
-        if (RawMemory.getByte(address + first) == '0') {
-            return length == 1;
-        }
-        long sum = 0;
-        for (int i = first; i < length; i++) {
-            int digit = RawMemory.getByte(address + i) - '0';
-            if (digit < 0 || digit > 9 || sum < (Long.MIN_VALUE + digit) / 10) {
-                return false;
-            }
-            sum = sum * 10 - digit;
-        }
-        return negative || sum != Long.MIN_VALUE;
-    }
-
-    /** Parses an integer for which {@link #isInteger} returned true. */
-    static long integer(long address, int length) {
-        boolean negative = RawMemory.getByte(address) == '-';
-        long sum = 0;
-        for (int i = negative ? 1 : 0; i < length; i++) {
-            sum = sum * 10 - (RawMemory.getByte(address + i) - '0');
-        }
-        return negative ? sum : -sum;
-    }
-
-    /** Writes an integer and returns its length. */
-    static int putInteger(long target, long number) {
-        int digits = 1;
-        for (long rest = number / 10; rest != 0; rest /= 10) {
-            digits++;
-        }
-        int length = number < 0 ? digits + 1 : digits;
-        long rest = number;
-        for (int i = length - 1; i >= length - digits; i--) {
-            RawMemory.putByte(target + i, (byte) ('0' + Math.abs(rest % 10)));
-            rest /= 10;
-        }
-        if (number < 0) {
-            RawMemory.putByte(target, (byte) '-');
-        }
-        return length;
-    }
 
     /** The text for {@link #decimal}; empty if it is too long for a number. */
     public static String text(long address, int length) {

@@ -16,6 +16,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.resp.RespText;
 import java.lang.foreign.Arena;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +90,7 @@ public final class KeyOperationExecutor {
                 }
                 length = Math.max(before, offset + length);
             }
-            case OperationType.INCREMENT -> length = Math.max(before, DecimalTextCodec.INTEGER_BYTES_MAX);
+            case OperationType.INCREMENT -> length = Math.max(before, RespText.LONG_DIGITS_MAX);
             case OperationType.INCREMENT_FLOAT -> length += before;
             case OperationType.TAKE -> {
                 length = Math.max(before, RateLimiterValueCodec.BYTES_MAX);
@@ -242,11 +243,11 @@ public final class KeyOperationExecutor {
         long base = 0;
         if (present != 0) {
             int length = KeyValueEntry.valueLength(present);
-            if (KeyValueEntry.isLarge(present) || !DecimalTextCodec.isInteger(KeyValueEntry.value(present), length)) {
+            if (KeyValueEntry.isLarge(present) || !RespText.isLong(KeyValueEntry.value(present), length)) {
                 outcome.rejected(ErrorCode.NOT_INTEGER, presentVersion());
                 return;
             }
-            base = DecimalTextCodec.integer(KeyValueEntry.value(present), length);
+            base = RespText.toLong(KeyValueEntry.value(present), length);
         }
         long delta = EncodedOperation.argument(operation);
         long sum = base + delta;
@@ -254,7 +255,7 @@ public final class KeyOperationExecutor {
             outcome.rejected(ErrorCode.OVERFLOW, presentVersion());
             return;
         }
-        int length = DecimalTextCodec.putInteger(scratch, sum);
+        int length = (int) (RespText.putLong(scratch, sum) - scratch);
         change(outcome, presentDeadline(), content.replacing(scratch, length));
         outcome.number(sum);
     }

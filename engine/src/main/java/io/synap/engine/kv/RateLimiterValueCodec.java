@@ -1,6 +1,7 @@
 package io.synap.engine.kv;
 
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.resp.RespText;
 
 /**
  * The value of a rate limiter: {@code gcra:} and the time at which it is full again, in nanoseconds since 1970. Thread-safe,
@@ -9,7 +10,7 @@ import io.synap.protocol.memory.RawMemory;
 final class RateLimiterValueCodec {
     private static final byte[] PREFIX = {'g', 'c', 'r', 'a', ':'};
 
-    static final int BYTES_MAX = PREFIX.length + DecimalTextCodec.INTEGER_BYTES_MAX;
+    static final int BYTES_MAX = PREFIX.length + RespText.LONG_DIGITS_MAX;
 
     private RateLimiterValueCodec() {}
 
@@ -21,13 +22,13 @@ final class RateLimiterValueCodec {
         }
         long value = KeyValueEntry.value(entry);
         long digits = value + PREFIX.length;
-        boolean is = RawMemory.same(value, PREFIX.length, PREFIX) && DecimalTextCodec.isInteger(digits, length);
-        return is ? Math.max(-1, DecimalTextCodec.integer(digits, length)) : -1;
+        boolean is = RawMemory.same(value, PREFIX.length, PREFIX) && RespText.isLong(digits, length);
+        return is ? Math.max(-1, RespText.toLong(digits, length)) : -1;
     }
 
     /** Writes the value and returns its length. */
     static int put(long target, long fullAt) {
         RawMemory.copy(PREFIX, 0, target, PREFIX.length);
-        return PREFIX.length + DecimalTextCodec.putInteger(target + PREFIX.length, fullAt);
+        return (int) (RespText.putLong(target + PREFIX.length, fullAt) - target);
     }
 }

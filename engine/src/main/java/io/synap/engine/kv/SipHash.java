@@ -20,8 +20,9 @@ final class SipHash {
         long c = 0x6c7967656e657261L ^ key;
         long d = 0x7465646279746573L;
         int words = length >>> 3;
+        long last = lastWord(address, length);
         for (int i = 0; i <= words + LAST_ROUNDS; i++) {
-            long word = i < words ? RawMemory.getLong(address + 8L * i) : i == words ? lastWord(address, length) : 0;
+            long word = i < words ? RawMemory.getLong(address + 8L * i) : i == words ? last : 0;
             c ^= i == words + 1 ? 0xff : 0;
             d ^= word;
             a += b;
@@ -40,14 +41,6 @@ final class SipHash {
 
     private static long lastWord(long address, int length) {
         int rest = length & 7;
-        long word = 0;
-        if (length >= 8) {
-            word = RawMemory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * rest);
-        } else {
-            for (int i = 0; i < rest; i++) {
-                word |= (long) RawMemory.getUnsignedByte(address + i) << (8 * i);
-            }
-        }
-        return word | (long) length << 56;
+        return RawMemory.getBytes(address + length - rest, rest) | (long) length << 56;
     }
 }

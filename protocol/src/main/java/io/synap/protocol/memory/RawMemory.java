@@ -77,6 +77,18 @@ public final class RawMemory {
         }
     }
 
+    /** Reads up to eight bytes, the first one lowest, and nothing outside of them. */
+    public static long getBytes(long address, int length) {
+        if (length >= 4) {
+            return Integer.toUnsignedLong(getInt(address))
+                    | Integer.toUnsignedLong(getInt(address + length - 4)) << (8 * (length - 4));
+        }
+        if (length >= 2) {
+            return getUnsignedShort(address) | (long) getUnsignedShort(address + length - 2) << (8 * (length - 2));
+        }
+        return length == 0 ? 0 : getUnsignedByte(address);
+    }
+
     public static void putByte(long address, byte value) {
         try {
             PUT_BYTE.invokeExact(address, value);
@@ -126,6 +138,30 @@ public final class RawMemory {
 
     /** Copies; the ranges may overlap. */
     public static void copy(long source, long target, long length) {
+        // For a short range the call of the JVM's routine takes longer than the copy. All reads precede the writes.
+        if (length >= 8 && length <= 32) {
+            long inner = Math.min(8, length - 8);
+            long first = getLong(source);
+            long second = getLong(source + inner);
+            long third = getLong(source + length - 8 - inner);
+            long last = getLong(source + length - 8);
+            putLong(target, first);
+            putLong(target + inner, second);
+            putLong(target + length - 8 - inner, third);
+            putLong(target + length - 8, last);
+        } else if (length >= 4 && length < 8) {
+            int first = getInt(source);
+            int last = getInt(source + length - 4);
+            putInt(target, first);
+            putInt(target + length - 4, last);
+        } else if (length == 1) {
+            putByte(target, getByte(source));
+        } else if (length != 0) {
+            copyAny(source, target, length);
+        }
+    }
+
+    private static void copyAny(long source, long target, long length) {
         try {
             COPY.invokeExact(source, target, length);
         } catch (Throwable thrown) {
@@ -172,18 +208,19 @@ public final class RawMemory {
 
     /** Whether two ranges contain the same bytes. */
     public static boolean same(long left, long right, int length) {
-        int i = 0;
-        for (; i + 8 <= length; i += 8) {
-            if (getLong(left + i) != getLong(right + i)) {
-                return false;
-            }
+        if (length < 8) {
+            return getBytes(left, length) == getBytes(right, length);
         }
-        for (; i < length; i++) {
-            if (getByte(left + i) != getByte(right + i)) {
-                return false;
-            }
+        // The first 16 bytes and the last 8 need no loop. The words may overlap.
+        int last = length - 8;
+        int second = Math.min(8, last);
+        long differing = (getLong(left) ^ getLong(right))
+                | (getLong(left + second) ^ getLong(right + second))
+                | (getLong(left + last) ^ getLong(right + last));
+        for (int i = 16; differing == 0 && i < last; i += 8) {
+            differing = getLong(left + i) ^ getLong(right + i);
         }
-        return true;
+        return differing == 0;
     }
 
     /** Compares two ranges as unsigned bytes: negative if the left one is first. */

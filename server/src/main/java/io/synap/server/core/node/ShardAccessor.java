@@ -411,7 +411,12 @@ public final class ShardAccessor {
      * @throws SynapException WRONG_TYPE if it has another type, or if only a room has the name
      */
     public long findLocked(long key, int keyLength, ValueType type) {
-        Shard shard = shard(HashSlots.shardOf(key, keyLength));
+        return findLocked(HashSlots.shardOf(key, keyLength), key, keyLength, type);
+    }
+
+    /** As {@link #findLocked(long, int, ValueType)}, for a key of this shard. */
+    public long findLocked(int index, long key, int keyLength, ValueType type) {
+        Shard shard = shard(index);
         long entry = shard.find(key, keyLength, now);
         if (!hasType(shard, entry, key, keyLength, type)) {
             throw new SynapException(ErrorCode.WRONG_TYPE);

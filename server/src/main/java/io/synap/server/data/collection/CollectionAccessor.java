@@ -70,7 +70,11 @@ public final class CollectionAccessor {
      * @throws SynapException WRONG_TYPE
      */
     public CollectionCursor open(RespCommandContext request, int key, ValueType type) {
-        return open(request, key, request.access().findLocked(request.key(key), request.length(key), type));
+        int shard = HashSlots.shardOf(request.key(key), request.length(key));
+        return openAt(
+                request.access(),
+                shard,
+                request.access().findLocked(shard, request.address(key), request.length(key), type));
     }
 
     /** As {@link #open(RespCommandContext, int, ValueType)}, for the entry of a collection, or 0. */

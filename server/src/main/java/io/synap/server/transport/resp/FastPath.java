@@ -149,12 +149,12 @@ final class FastPath {
                 break;
             }
             at = next;
-            if (requests == SAME_KEY_REQUESTS && lookahead.size() == 1) {
-                // A batch about one key gains nothing.
+            if (requests == SAME_KEY_REQUESTS && !lookahead.isUseful(access.database())) {
+                // A batch about one small key gains nothing.
                 at = end;
             }
         }
-        if (lookahead.size() > 1) {
+        if (lookahead.isUseful(access.database())) {
             lookahead.load(access.database());
         } else {
             lookahead.clear();
@@ -166,10 +166,10 @@ final class FastPath {
     /** Adds the first key of a request. Returns the address after it; 0 if it is incomplete, has many arguments or has no key. */
     private long addKey(long start, long end) {
         if (isGet(start)) {
-            return addKey(start + HEAD_BYTES, end, 1, 0);
+            return addKey(start + HEAD_BYTES, end, 1, 0, -1);
         }
         if (isSet(start)) {
-            return addKey(start + HEAD_BYTES, end, 2, 0);
+            return addKey(start + HEAD_BYTES, end, 2, 0, -1);
         }
         long head = isAppend(start) ? 0 : number('*', start, end);
         int count = length;
@@ -181,29 +181,30 @@ final class FastPath {
         }
         KeySpec keys = command.spec().keys();
         int key = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
-        return key == 0 || key >= count ? 0 : addKey(arguments, end, count - 1, key - 1);
+        return key == 0 || key >= count ? 0 : addKey(arguments, end, count - 1, key - 1, command.memberAt() - 1);
     }
 
-    /** Adds one of the arguments that begin at an address. Returns the address after all; 0 if they are incomplete. */
-    private long addKey(long start, long end, int arguments, int index) {
+    /**
+     * Adds a key among the arguments that begin at an address, and a member after it. Returns the address after all; 0 if they are
+     * incomplete.
+     */
+    private long addKey(long start, long end, int arguments, int keyIndex, int memberIndex) {
         long at = start;
-        long key = 0;
-        int keyLength = 0;
         for (int i = 0; i < arguments; i++) {
             long argument = length(at, end);
             at = argument + length + 2;
             if (argument == 0 || at > end) {
                 return 0;
             }
-            if (i == index) {
-                key = argument;
-                keyLength = length;
+            if (i == keyIndex && length > EncodedOperation.KEY_BYTES_MAX) {
+                return 0;
+            }
+            if (i == keyIndex) {
+                lookahead.add(argument, length);
+            } else if (i == memberIndex && i > keyIndex) {
+                lookahead.addMember(argument, length);
             }
         }
-        if (keyLength > EncodedOperation.KEY_BYTES_MAX) {
-            return 0;
-        }
-        lookahead.add(key, keyLength);
         return at;
     }
 

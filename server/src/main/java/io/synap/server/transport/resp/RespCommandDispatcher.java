@@ -60,6 +60,7 @@ final class RespCommandDispatcher {
         int errors = reply.errors();
         reply.mark();
         RespCommandEntry command = commands.find(arguments);
+        slow.beginCommand(connection, command);
         var _ = call.takeProgress();
         access.beginCommand();
         try {

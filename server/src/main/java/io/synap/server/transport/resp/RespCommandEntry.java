@@ -6,12 +6,24 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler. */
+/**
+ * A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler.
+ *
+ * @param memberAt the argument that usually is a field or member of the key, for the prefetch; 0 if there is none
+ * @param isBrief whether it is a command on keys whose time does not depend on the size of a collection
+ */
 public record RespCommandEntry(
-        int index, CommandSpec spec, String lowerName, boolean writes, RespCommandHandler handler) {
+        int index,
+        CommandSpec spec,
+        String lowerName,
+        boolean writes,
+        boolean isBrief,
+        int memberAt,
+        RespCommandHandler handler) {
     /** The maximum size of an operation in the log, in addition to its arguments. */
     private static final int OPERATION_OVERHEAD_BYTES = 96;
 
@@ -35,6 +47,19 @@ public record RespCommandEntry(
 
     /** The commands that are executed at once after MULTI. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
+
+    static RespCommandEntry of(int index, CommandSpec spec, RespCommandHandler handler) {
+        String name = spec.redisName().toLowerCase(Locale.ROOT);
+        boolean isBrief = spec.has(RedisCommandFlag.FAST)
+                && spec.keys().any()
+                && !spec.has(RedisCommandFlag.BLOCKING)
+                && !spec.hasSecrets();
+        int memberAt = switch (spec.family()) {
+            case HASH, SET, SORTED_SET -> !isBrief ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
+            default -> 0;
+        };
+        return new RespCommandEntry(index, spec, name, spec.has(RedisCommandFlag.WRITE), isBrief, memberAt, handler);
+    }
 
     /**
      * Whether the number of arguments is valid, including the name. SPUBLISH of the original Synap protocol has one

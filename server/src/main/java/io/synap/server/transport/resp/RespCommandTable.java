@@ -1,7 +1,6 @@
 package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -9,7 +8,6 @@ import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -54,14 +52,7 @@ public final class RespCommandTable {
         if (handler instanceof SubcommandDispatcher container) {
             containers.put(respName, container);
         }
-        commands.put(
-                respName,
-                new RespCommandEntry(
-                        index,
-                        spec,
-                        respName.toLowerCase(Locale.ROOT),
-                        spec.has(RedisCommandFlag.WRITE),
-                        decorator.apply(spec, handler)));
+        commands.put(respName, RespCommandEntry.of(index, spec, decorator.apply(spec, handler)));
     }
 
     /** The subcommands of a command; none if it has none. */

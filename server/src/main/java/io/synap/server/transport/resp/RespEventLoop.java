@@ -273,7 +273,7 @@ public final class RespEventLoop {
         access.tick();
         connection.client().use(access);
         pauses.refresh();
-        slow.begin(began);
+        slow.begin(began, end);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
         RespBlockReasons stops = connection.stops();
@@ -290,7 +290,7 @@ public final class RespEventLoop {
                 at = next;
                 connection.appendMessages(reply);
                 if (reply.bytes() >= sliceBytes) {
-                    slow.endRun(connection, System.nanoTime(), end);
+                    slow.endRun(connection, System.nanoTime());
                     endBatch(connection);
                     connection.flush();
                     stops.throttle();
@@ -318,7 +318,7 @@ public final class RespEventLoop {
         }
         connection.afterBatch();
         long ended = System.nanoTime();
-        slow.endRun(connection, ended, end);
+        slow.endRun(connection, ended);
         int commands = (int) (commandCount - before);
         if (span != null && at > start) {
             endSpan(span, connection, commands);
@@ -406,6 +406,7 @@ public final class RespEventLoop {
         }
         access.tick();
         connection.client().use(access);
+        slow.begin(System.nanoTime(), end);
         if (!dispatch(connection, started.arguments())) {
             started.hold();
         }
@@ -429,14 +430,12 @@ public final class RespEventLoop {
             }
             parser = parsers.common();
         }
-        if (!connection.route().isForwarding()) {
-            slow.beginCommand(connection, end);
-        }
         long next = parse(parser, connection, at, end);
         if (next == 0) {
             parsers.keep(parser, connection);
             return 0;
         }
+        slow.next(parser, at, next);
         if (!connection.isClosing() && parser.arguments().count() > 0 && !route(connection, parser, at, next, end)) {
             parser.hold();
             parsers.keep(parser, connection);
@@ -452,7 +451,7 @@ public final class RespEventLoop {
             long next = fastPath.execute(at, end);
             if (next > 0) {
                 commandCount++;
-                slow.fast(at);
+                slow.fast(connection, at);
             } else if (next == FastPath.LOG_FULL) {
                 connection.stops().awaitLog();
             }

@@ -9,18 +9,23 @@ import io.synap.server.transport.resp.stats.RespCommandCounters;
 import io.synap.server.transport.resp.stats.SlowLog;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures commands and logs the slow ones. Confined to one event loop.
  *
- * <p>Reading the clock takes a large part of the time of a GET, so consecutive commands of the fast path are measured
- * together. If such a run is slow, its last command is logged with the number of commands. All other commands are
- * measured one by one.
+ * <p>Reading the clock takes a large part of the time of a short command, so consecutive commands are measured together, as a run: those
+ * of the fast path, or small requests for one command that Redis calls fast. If a run is slow, its last command is logged with the
+ * number of commands. All other commands are measured one by one.
  */
 public final class SlowCommandTimer {
+    private static final int RUN_COMMANDS_MAX = 16;
+    private static final int RUN_REQUEST_BYTES_MAX = 512;
+    private static final int FAST_PATH = -1;
+
     private final RespSharedState shared;
     private final RespCommandCounters counts;
-    /** Parses a command of the fast path for the log. */
+    /** Parses the last command of a run for the log. */
     private final RespParser parser;
 
     private RespDynamicSettings tuning;
@@ -28,7 +33,14 @@ public final class SlowCommandTimer {
     private long since;
     private boolean allowsRuns;
     private int run;
+    /** The index of the run's command in the catalogue, or {@link #FAST_PATH}. */
+    private int runCommand;
+
     private long lastOfRun;
+    /** The current request; 0 if it is measured alone. */
+    private long request;
+
+    private long inputEnd;
 
     SlowCommandTimer(RespSharedState shared, RespLimits limits, RespCommandCounters counts) {
         this.counts = counts;
@@ -37,8 +49,10 @@ public final class SlowCommandTimer {
         this.tuning = shared.tuning();
     }
 
-    /** Starts a batch at this time. */
-    void begin(long nanos) {
+    /** Starts a batch at this time. Its input ends before an address. */
+    void begin(long nanos, long end) {
+        inputEnd = end;
+        request = 0;
         tuning = shared.tuning();
         limitNanos = tuning.slowMicros() * 1000L;
         allowsRuns = limitNanos != 0 && shared.monitors().isEmpty();
@@ -61,26 +75,43 @@ public final class SlowCommandTimer {
         return allowsRuns;
     }
 
-    /** Adds a command to the run. */
-    void fast(long request) {
-        lastOfRun = request;
+    /** Adds an executed command of the fast path to the run. */
+    void fast(RespConnection connection, long start) {
+        if (run > 0 && runCommand != FAST_PATH) {
+            endRun(connection, System.nanoTime());
+        }
+        runCommand = FAST_PATH;
+        lastOfRun = start;
         run++;
     }
 
+    /** Sets the bytes of the next request. An inline request cannot be parsed again. */
+    void next(RespParser parsed, long start, long end) {
+        request = allowsRuns && !parsed.isInline() && end - start <= RUN_REQUEST_BYTES_MAX ? start : 0;
+    }
+
     /** Ends the current run, at the end of a batch or before a command that is measured alone. */
-    void endRun(RespConnection connection, long nanos, long end) {
-        counts.fastNanos += run > 0 ? nanos - since : 0;
+    void endRun(RespConnection connection, long nanos) {
+        if (run > 0 && runCommand == FAST_PATH) {
+            counts.fastNanos += nanos - since;
+        } else if (run > 0) {
+            counts.nanos[runCommand] += nanos - since;
+        }
         if (run > 0 && isSlow(nanos - since)) {
-            logRun(connection, nanos - since, end);
+            logRun(connection, nanos - since);
         }
         run = 0;
         since = nanos;
     }
 
-    /** Starts a command that is measured alone. The input of the batch ends before {@code end}. */
-    void beginCommand(RespConnection connection, long end) {
-        if (run > 0 && limitNanos >= 0) {
-            endRun(connection, System.nanoTime(), end);
+    /** Starts a command of the general path; null for an unknown one. */
+    void beginCommand(RespConnection connection, @Nullable RespCommandEntry command) {
+        if (command == null || !command.isBrief() || connection.progress() != null) {
+            request = 0;
+        }
+        boolean continues = command != null && request != 0 && command.index() == runCommand && run < RUN_COMMANDS_MAX;
+        if (run > 0 && !continues && limitNanos >= 0) {
+            endRun(connection, System.nanoTime());
         }
     }
 
@@ -88,7 +119,15 @@ public final class SlowCommandTimer {
         if (limitNanos < 0) {
             return;
         }
+        if (request != 0 && !connection.stops().any()) {
+            runCommand = command.index();
+            lastOfRun = request;
+            request = 0;
+            run++;
+            return;
+        }
         long nanos = System.nanoTime();
+        run = 0;
         counts.nanos[command.index()] += nanos - since;
         // Suspended commands have not ended, and call {@link #ended} later.
         if (isSlow(nanos - since)
@@ -112,14 +151,14 @@ public final class SlowCommandTimer {
         return limitNanos >= 0 && nanos >= limitNanos;
     }
 
-    private void logRun(RespConnection connection, long nanos, long end) {
+    private void logRun(RespConnection connection, long nanos) {
         parser.reset();
         List<byte[]> arguments = new ArrayList<>();
         try {
-            parser.parse(lastOfRun, end);
+            parser.parse(lastOfRun, inputEnd);
             arguments.addAll(SlowLog.cut(parser.arguments()));
         } catch (SynapException malformed) {
-            throw new IllegalStateException("the fast path executed a request that the parser refuses", malformed);
+            throw new IllegalStateException("the parser refuses a request that was executed", malformed);
         }
         if (run > 1) {
             arguments.add(SlowLog.bytes("... (the last of " + run + " commands timed together)"));

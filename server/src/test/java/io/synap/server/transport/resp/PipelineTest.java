@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,39 @@ class PipelineTest {
                 int cut = random.nextInt(requests.length());
                 client.send(requests.substring(0, cut));
                 client.send(requests.substring(cut));
+                assertThat(client.bytes(replies.length())).as("round %d", round).isEqualTo(replies.toString());
+            }
+        }
+    }
+
+    /** The collections are large enough for the prefetch of their members. */
+    @Test
+    void pipelinesOnLargeCollectionsAnswerAsASetWould() throws IOException {
+        long seed = Long.getLong("synap.seed", System.nanoTime());
+        System.out.println("PipelineTest: -Dsynap.seed=" + seed);
+        SplittableRandom random = new SplittableRandom(seed);
+        Set<String> model = new HashSet<>();
+        try (RespTestServer server = RespTestServer.start();
+                RawRespConnection client = new RawRespConnection(server.port())) {
+            for (int round = 0; round < 1_600; round++) {
+                StringBuilder requests = new StringBuilder();
+                StringBuilder replies = new StringBuilder();
+                int types = random.nextInt(1, 4);
+                for (int i = 0; i < 100; i++) {
+                    int type = (round + random.nextInt(types)) % 3;
+                    int number = random.nextInt(200_000);
+                    String member = number == 0 ? "" : "m".repeat(number % 97 == 0 ? 500 : number % 3) + number;
+                    boolean adds = random.nextInt(10) > 0;
+                    List<String> request = switch (type) {
+                        case 0 -> List.of(adds ? "SADD" : "SREM", "set", member);
+                        case 1 -> adds ? List.of("HSET", "hash", member, "v") : List.of("HDEL", "hash", member);
+                        default -> adds ? List.of("ZADD", "sorted", "1", member) : List.of("ZREM", "sorted", member);
+                    };
+                    requests.append(RawRespConnection.encode(request));
+                    boolean changes = adds ? model.add(type + member) : model.remove(type + member);
+                    replies.append(changes ? ":1\r\n" : ":0\r\n");
+                }
+                client.send(requests.toString());
                 assertThat(client.bytes(replies.length())).as("round %d", round).isEqualTo(replies.toString());
             }
         }

@@ -1,7 +1,6 @@
 package io.synap.server.transport.resp.codec;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.resp.RespText;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class CaseInsensitiveNameTable<T> {
     private static final int NAME_BYTES_MAX = 24;
     private static final int SLOTS = 1024;
+    private static final long ONES = 0x0101_0101_0101_0101L;
     private final long[] words = new long[SLOTS * 3];
     private final @Nullable Object[] values = new @Nullable Object[SLOTS];
     private int count;
@@ -62,12 +62,13 @@ public final class CaseInsensitiveNameTable<T> {
         return null;
     }
 
+    /** Up to eight bytes, with the ASCII letters in upper case. */
     private static long word(long address, int length) {
-        long word = 0;
-        for (int i = 0; i < length; i++) {
-            word |= (long) RespText.upper(RawMemory.getByte(address + i)) << (8 * i);
-        }
-        return word;
+        long word = RawMemory.getBytes(address, length);
+        // The highest bit of a byte says whether it is between a and z.
+        long ascii = word & 0x7f * ONES;
+        long lower = (ascii + (0x80 - 'a') * ONES) & ~(ascii + (0x7f - 'z') * ONES) & ~word & ONES << 7;
+        return word ^ lower >>> 2;
     }
 
     /** The memory of up to eight ASCII characters as a long, the first character first. */

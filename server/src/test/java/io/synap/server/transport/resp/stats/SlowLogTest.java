@@ -74,6 +74,28 @@ class SlowLogTest {
     }
 
     @Test
+    void aRunHasOnlySmallRequestsForOneCommand() throws IOException {
+        try (RespTestServer server = RespTestServer.start();
+                RawRespConnection client = new RawRespConnection(server.port())) {
+            configure(client, "slowlog-log-slower-than", 1);
+            String pushes =
+                    RawRespConnection.encode(List.of("RPUSH", "list", "a")).repeat(16);
+            String large = RawRespConnection.encode(List.of("RPUSH", "list", "b".repeat(60_000)));
+            String counters = RawRespConnection.encode(List.of("INCR", "n")).repeat(15);
+            client.send(pushes + counters + large);
+            for (int i = 0; i < 32; i++) {
+                assertThat(client.reply()).startsWith(":");
+            }
+            configure(client, "slowlog-log-slower-than", -1);
+            assertThat(client.call("SLOWLOG", "GET", "-1"))
+                    .contains("RPUSH\r\n$4\r\nlist\r\n$1\r\na\r\n$44\r\n... (the last of 16 commands timed together)")
+                    .contains("INCR\r\n$1\r\nn\r\n$44\r\n... (the last of 15 commands timed together)")
+                    .contains("*3\r\n$5\r\nRPUSH\r\n$4\r\nlist\r\n$150\r\nbbb");
+            assertThat(client.call("INFO", "commandstats")).containsPattern("cmdstat_incr:calls=15,usec=[1-9]");
+        }
+    }
+
+    @Test
     void commandsThatRunTogetherAreTimedTogether() throws IOException {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection client = new RawRespConnection(server.port())) {
