@@ -89,7 +89,8 @@ class SlowLogTest {
             configure(client, "slowlog-log-slower-than", -1);
             assertThat(client.call("SLOWLOG", "GET", "-1"))
                     .contains("RPUSH\r\n$4\r\nlist\r\n$1\r\na\r\n$44\r\n... (the last of 16 commands timed together)")
-                    .contains("INCR\r\n$1\r\nn\r\n$44\r\n... (the last of 15 commands timed together)")
+                    // The time slice can end after the first one.
+                    .containsPattern("INCR\r\n\\$1\r\nn\r\n\\$44\r\n.*the last of 1[45] commands")
                     .contains("*3\r\n$5\r\nRPUSH\r\n$4\r\nlist\r\n$150\r\nbbb");
             assertThat(client.call("INFO", "commandstats")).containsPattern("cmdstat_incr:calls=15,usec=[1-9]");
         }
