@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
-/** Throughput and CPU time of collections and scripts, and the memory of many small collections. Confined to the measuring thread. */
+/** Throughput and CPU time of counters, collections and scripts, and the memory of many small collections. Confined to the measuring thread. */
 public final class CollectionsBenchmark implements BenchmarkScenario {
     private static final int PIPELINE = 16;
     private static final long COUNT = 1_000_000;
@@ -21,14 +21,23 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
 
     private static final int BATCH = 1_000;
 
-    /** As redis-benchmark's own tests, each command has one large key. */
-    private static final List<List<String>> COMMANDS = List.of(
-            List.of("HSET", "hash", "field:__rand_int__", "value"),
-            List.of("LPUSH", "list", "value"),
-            List.of("SADD", "set", "member:__rand_int__"),
-            List.of("ZADD", "zset", "__rand_int__", "member:__rand_int__"),
-            List.of("ZRANGE", "zset", "0", "9"),
-            List.of("EVAL", "return redis.call('INCR', KEYS[1])", "1", "counter:__rand_int__"));
+    private record Command(String id, String title, List<String> words) {
+        static Command of(String... words) {
+            return new Command(words[0].toLowerCase(Locale.ROOT), words[0], List.of(words));
+        }
+    }
+
+    /** As in redis-benchmark's own tests, a type has one large key. RPOP takes what LPUSH has added. */
+    private static final List<Command> COMMANDS = List.of(
+            Command.of("INCR", "counter:__rand_int__"),
+            Command.of("HSET", "hash", "field:__rand_int__", "value"),
+            new Command("hset-small", "HSET of small hashes", List.of("HSET", "user:__rand_int__", "name", "value")),
+            Command.of("LPUSH", "list", "value"),
+            Command.of("RPOP", "list"),
+            Command.of("SADD", "set", "member:__rand_int__"),
+            Command.of("ZADD", "zset", "__rand_int__", "member:__rand_int__"),
+            Command.of("ZRANGE", "zset", "0", "9"),
+            Command.of("EVAL", "return redis.call('INCR', KEYS[1])", "1", "counter:__rand_int__"));
 
     /** Each creates a collection with five items; # is its number. */
     private static final List<String> SMALL = List.of(
@@ -42,19 +51,19 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
         env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
         List<BenchServer> servers = env.start(BenchPersistenceMode.NONE);
         // The commands share code, which is compiled again when another one first uses it.
-        for (List<String> command : COMMANDS) {
+        for (Command command : COMMANDS) {
             for (BenchServer server : env.turns(0, servers)) {
                 var _ = run(env, server, command);
             }
         }
-        for (List<String> command : COMMANDS) {
-            String id = "collections." + command.getFirst().toLowerCase(Locale.ROOT);
+        for (Command command : COMMANDS) {
+            String id = "collections." + command.id();
             // The first round is not counted either.
             for (int round = 0; round <= env.rounds(); round++) {
                 for (BenchServer server : env.turns(round, servers)) {
                     RedisBenchmarkRun run = run(env, server, command);
                     if (round > 0) {
-                        run.keep(env, server, id, command.getFirst() + ", pipeline " + PIPELINE);
+                        run.keep(env, server, id, command.title() + ", pipeline " + PIPELINE);
                     }
                 }
             }
@@ -81,13 +90,13 @@ public final class CollectionsBenchmark implements BenchmarkScenario {
         }
     }
 
-    private static RedisBenchmarkRun run(BenchmarkEnvironment env, BenchServer server, List<String> command)
+    private static RedisBenchmarkRun run(BenchmarkEnvironment env, BenchServer server, Command command)
             throws IOException, InterruptedException {
         RedisBenchmarkRunner driver = env.redisBenchmark();
         return RedisBenchmarkRun.measure(
                 server,
                 env.settings().count(SLICE_COUNT),
-                count -> driver.runCommand(server.port(), command, PIPELINE, count));
+                count -> driver.runCommand(server.port(), command.words(), PIPELINE, count));
     }
 
     private static void fill(BenchServer server, String command, long count) throws IOException {

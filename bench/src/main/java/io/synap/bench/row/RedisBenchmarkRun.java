@@ -21,6 +21,7 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
     private static final long IDLE_MICROS = 3_000;
 
     private static final int POLLS_MAX = 100;
+    private static final double GENERATOR_LOAD_MAX = 0.9;
 
     /** Runs redis-benchmark and returns its operations per second. */
     interface Load {
@@ -59,6 +60,10 @@ record RedisBenchmarkRun(double perSecond, double cpuMicros, double generatorLoa
     void keep(BenchmarkEnvironment env, BenchServer server, String id, String title) {
         env.versusRedis(id + ".throughput", title, "op/s").add(server.name(), perSecond);
         env.versusRedis(id + ".cpu", title, "µs CPU/op").add(server.name(), cpuMicros);
+        if (generatorLoad > GENERATOR_LOAD_MAX) {
+            env.note("redis-benchmark used over 90 %% of a core in some rounds, so compare the servers by their CPU"
+                    + " time.");
+        }
         env.say(
                 "%-6s %s: %,.0f/s, %.3f µs CPU; generator %.0f %%",
                 server.name(), id, perSecond, cpuMicros, 100 * generatorLoad);

@@ -37,7 +37,7 @@ public final class RespDumpCommands {
     }
 
     public void register(RespCommandTable table) {
-        table.resumable().add(KeyDescriptors.DUMP, call -> call.run(new KeyDumpSerializer()));
+        table.add(KeyDescriptors.DUMP, call -> call.run(new KeyDumpSerializer()));
         table.add(KeyDescriptors.RESTORE, this::restore);
     }
 

@@ -69,7 +69,6 @@ import io.synap.server.transport.http.endpoint.CommandEnvelopeRoutes;
 import io.synap.server.transport.http.endpoint.PerformanceRoutes;
 import io.synap.server.transport.http.endpoint.SystemRoutes;
 import io.synap.server.transport.resp.RespCommandHandler;
-import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.command.RespServerFamily;
 import java.util.List;
@@ -117,11 +116,10 @@ public enum ServerFeature {
 
         @Override
         void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
-            RespCommandTable resumable = loop.commands().resumable();
             CollectionAccessor keys = new CollectionAccessor(loop.node().newRandom());
-            RespCollectionFamily.register(resumable, keys);
-            RespSortedSetCommands.register(resumable, keys);
-            RespBitmapFamily.register(resumable);
+            RespCollectionFamily.register(loop.commands(), keys);
+            RespSortedSetCommands.register(loop.commands(), keys);
+            RespBitmapFamily.register(loop.commands());
             RespScriptFamily.register(loop, services.scripts());
         }
     },

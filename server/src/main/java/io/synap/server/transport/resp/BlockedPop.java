@@ -64,7 +64,7 @@ final class BlockedPop implements BlockingCommand.Attempt {
         long before = reply.bytes();
         loop.call().begin(connection, arguments, command);
         loop.call().waiter(waiter);
-        command.handler().execute(loop.call());
+        loop.call().handle(command);
         return reply.bytes() > before;
     }
 }

@@ -71,7 +71,7 @@ final class InProcessRespCall implements RespCaller {
         try {
             call.begin(this, parsed, command);
             if (!awaitsLog) {
-                command.handler().execute(call);
+                call.handle(command);
             }
             if (!awaitsLog && !call.isPostponed() && suspension == null) {
                 complete(reply);

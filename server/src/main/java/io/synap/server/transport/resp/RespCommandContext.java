@@ -105,7 +105,7 @@ public final class RespCommandContext {
         }
         reply.beginCommand();
         try {
-            command.handler().execute(this);
+            handle(command);
         } finally {
             reply.unbound();
         }
@@ -349,11 +349,11 @@ public final class RespCommandContext {
         }
     }
 
-    /** Executes a handler, or continues the steps that it has passed to {@link #run}. */
-    void executeOrContinue(RespCommandHandler handler) {
+    /** Calls the handler of a command, or continues the steps that it has passed to {@link #run}. */
+    void handle(RespCommandEntry command) {
         ResumableCommand started = progress == null ? null : progress.takeSteps();
         if (started == null) {
-            handler.execute(this);
+            command.handler().execute(this);
         } else {
             run(started);
         }

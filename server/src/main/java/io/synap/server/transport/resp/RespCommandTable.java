@@ -40,11 +40,6 @@ public final class RespCommandTable {
                 commands, containers, (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
     }
 
-    /** A view of this table for handlers that can start a {@link ResumableCommand}. */
-    public RespCommandTable resumable() {
-        return decorated((_, handler) -> call -> call.executeOrContinue(handler));
-    }
-
     public void add(CommandSpec command, RespCommandHandler handler) {
         String respName = command.redisName();
         int index = CommandCatalogue.indexOf(respName);
