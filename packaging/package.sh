@@ -47,7 +47,7 @@ fill_tree() {
     "$java_home/bin/java" "$home/packaging/StoreJars.java" "$program" "$tree"
     cp "$home/packaging/start-up-cache.sh" "$tree/lib"
     install -m 755 "$home/synap" "$tree/bin/synap"
-    cp "$home/config.yml" "$home/LICENSE" "$tree"
+    cp "$home/config.yml" "$home/LICENSE" "$home/THIRD-PARTY-NOTICES" "$tree"
     chmod -R u=rwX,go=rX "$tree"
 }
 
@@ -59,7 +59,7 @@ make_debian_package() {
     note "packing synap_${version}_$architecture.deb …"
     mkdir -p "$root"/{DEBIAN,usr/bin,usr/lib/systemd/system,usr/share/bash-completion/completions,usr/share/doc/synap,etc/synap}
     "$tree/bin/synap" completion bash >"$root/usr/share/bash-completion/completions/synap"
-    mv "$tree/config.yml" "$root/usr/share/doc/synap"
+    mv "$tree/config.yml" "$tree/THIRD-PARTY-NOTICES" "$root/usr/share/doc/synap"
     rm "$tree/LICENSE"
     cp "$from/copyright" "$root/usr/share/doc/synap"
     mv "$tree" "$root/usr/lib/synap"
