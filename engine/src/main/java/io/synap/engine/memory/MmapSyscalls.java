@@ -11,23 +11,19 @@ import java.util.Locale;
 /**
  * The operating system's functions for memory. Thread-safe, no state.
  *
- * <p>Source: mmap(2), munmap(2), madvise(2); the constants are those of Linux and of macOS.
+ * <p>Source: mmap(2), munmap(2); the constants are those of Linux and of macOS.
  */
 final class MmapSyscalls {
     private static final boolean MAC =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("mac");
     private static final int READ_AND_WRITE = 3;
     private static final int PRIVATE_ANONYMOUS = MAC ? 0x1002 : 0x22;
-    private static final int ADVICE_DONTNEED = 4;
-    private static final int ADVICE_HUGEPAGE = 14;
     private static final long MAP_FAILED = -1;
 
     private static final MethodHandle MMAP = function(
             "mmap", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
     private static final MethodHandle MUNMAP =
             function("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
-    private static final MethodHandle MADVISE =
-            function("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
 
     private MmapSyscalls() {}
 
@@ -68,29 +64,6 @@ final class MmapSyscalls {
             throw e;
         } catch (Throwable e) {
             throw new AssertionError("munmap cannot be called", e);
-        }
-    }
-
-    /** Returns the physical pages to the operating system and keeps the addresses; the content is lost. */
-    static void discard(long address, long bytes) {
-        advise(address, bytes, ADVICE_DONTNEED);
-    }
-
-    /** Requests huge pages, which make address translation faster. It has no effect if there are none. */
-    static void preferHugePages(long address, long bytes) {
-        if (!MAC) {
-            advise(address, bytes, ADVICE_HUGEPAGE);
-        }
-    }
-
-    private static void advise(long address, long bytes, int advice) {
-        try {
-            // The kernel may refuse this advice, for example without huge pages; nothing depends on it.
-            int _ = (int) MADVISE.invokeExact(address, bytes, advice);
-        } catch (Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new AssertionError("madvise cannot be called", e);
         }
     }
 

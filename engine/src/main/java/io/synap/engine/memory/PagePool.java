@@ -1,5 +1,6 @@
 package io.synap.engine.memory;
 
+import io.synap.protocol.memory.MemoryAdvice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -113,7 +114,7 @@ public final class PagePool implements AutoCloseable {
     private void map() {
         long base = MmapSyscalls.map(PagePoolChunk.BYTES, PagePoolChunk.BYTES);
         if (chunks.size() >= CHUNKS_WITH_ORDINARY_PAGES) {
-            MmapSyscalls.preferHugePages(base, PagePoolChunk.BYTES);
+            MemoryAdvice.preferHugePages(base, PagePoolChunk.BYTES);
         }
         PagePoolChunk chunk = new PagePoolChunk(base);
         chunks.add(chunk);

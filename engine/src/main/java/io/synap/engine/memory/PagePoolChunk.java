@@ -1,5 +1,7 @@
 package io.synap.engine.memory;
 
+import io.synap.protocol.memory.MemoryAdvice;
+
 /** 64 consecutive mapped pages, with one bit for each. Confined to the {@link PagePool}'s monitor. */
 final class PagePoolChunk {
     static final int PAGES = 64;
@@ -49,7 +51,7 @@ final class PagePoolChunk {
         for (long pages = free & ~discarded; pages != 0 && given < most; pages = free & ~discarded) {
             int first = Long.numberOfTrailingZeros(pages);
             int adjacent = Math.min(Long.numberOfTrailingZeros(~(pages >>> first)), most - given);
-            MmapSyscalls.discard(base + (long) first * PagePool.PAGE_BYTES, (long) adjacent * PagePool.PAGE_BYTES);
+            MemoryAdvice.discard(base + (long) first * PagePool.PAGE_BYTES, (long) adjacent * PagePool.PAGE_BYTES);
             discarded |= (-1L >>> (PAGES - adjacent)) << first;
             given += adjacent;
         }

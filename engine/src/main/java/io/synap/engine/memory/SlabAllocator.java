@@ -55,12 +55,17 @@ public final class SlabAllocator {
     private static final int SLICE_BLOCKS_MAX = 16;
     private static final int SLICE_BYTES_MAX = 1 << 14;
 
+    /** Most slabs of a shard never get a page. They share these arrays, which are only read. */
+    private static final long[] NO_LISTS = new long[4 * SizeClasses.COUNT];
+
+    private static final int[] NO_PAGES = new int[SizeClasses.COUNT];
+
     private final PagePool pool;
     /** The first page of each list. */
-    private long[] lists = new long[4 * SizeClasses.COUNT];
+    private long[] lists = NO_LISTS;
 
-    private int[] pagesOfClass = new int[SizeClasses.COUNT];
-    private int[] sparseOfClass = new int[SizeClasses.COUNT];
+    private int[] pagesOfClass = NO_PAGES;
+    private int[] sparseOfClass = NO_PAGES;
     private long pages;
     /** The page that is being emptied, and the offset of its next block to check. */
     private long emptying;
@@ -158,9 +163,9 @@ public final class SlabAllocator {
         taken.pagesOfClass = pagesOfClass;
         taken.sparseOfClass = sparseOfClass;
         taken.pages = pages;
-        lists = new long[4 * SizeClasses.COUNT];
-        pagesOfClass = new int[SizeClasses.COUNT];
-        sparseOfClass = new int[SizeClasses.COUNT];
+        lists = NO_LISTS;
+        pagesOfClass = NO_PAGES;
+        sparseOfClass = NO_PAGES;
         pages = 0;
         emptying = 0;
         return taken;
@@ -214,7 +219,13 @@ public final class SlabAllocator {
         return page;
     }
 
+    @SuppressWarnings("ReferenceEquality") // A copy of the shared array may be written.
     private long addPage(int sizeClass) {
+        if (lists == NO_LISTS) {
+            lists = NO_LISTS.clone();
+            pagesOfClass = NO_PAGES.clone();
+            sparseOfClass = NO_PAGES.clone();
+        }
         int count = SizeClasses.pagesOf(sizeClass);
         long page = pool.allocate(count);
         pages += count;

@@ -23,10 +23,12 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     private final List<Field> fields;
-    private final Set<String> names;
     private final Undeclared undeclared;
     private final String typeName;
     private final @Nullable Field value;
+
+    /** Computed at its first use, which most of the thousands of schemas never have. */
+    private volatile @Nullable Set<String> names;
 
     private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field value) {
         Map<String, Field> byName = new LinkedHashMap<>();
@@ -34,7 +36,6 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
             byName.putIfAbsent(field.name(), field);
         }
         this.fields = List.copyOf(byName.values());
-        this.names = Collections.unmodifiableSet(new LinkedHashSet<>(byName.keySet()));
         this.undeclared = undeclared;
         this.typeName = typeName;
         this.value = value;
@@ -85,7 +86,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     public FieldSchema except(Field... removed) {
-        Set<String> removedNames = of(removed).names;
+        Set<String> removedNames = of(removed).names();
         return without(field -> removedNames.contains(field.name()));
     }
 
@@ -116,7 +117,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
 
     /** Whether it accepts a field of this name. */
     public boolean knows(String name) {
-        return names.contains(name)
+        return names().contains(name)
                 || switch (undeclared) {
                     case NONE -> false;
                     case FILTERS -> name.contains("__") || name.startsWith("attributes.");
@@ -130,7 +131,13 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     public Set<String> names() {
-        return names;
+        Set<String> known = names;
+        if (known == null) {
+            known = Collections.unmodifiableSet(
+                    new LinkedHashSet<>(fields.stream().map(Field::name).toList()));
+            names = known;
+        }
+        return known;
     }
 
     /** Empty unless it is a {@link #type}. */

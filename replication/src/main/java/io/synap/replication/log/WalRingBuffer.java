@@ -1,5 +1,6 @@
 package io.synap.replication.log;
 
+import io.synap.protocol.memory.MemoryAdvice;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.replication.files.Crc32cChecksum;
 import java.lang.foreign.Arena;
@@ -49,6 +50,8 @@ final class WalRingBuffer {
         // Freed when unreachable or released, not when the log is closed, because a thread may still append.
         this.bytes = capacity + (long) recordBytesMax;
         MemorySegment allocated = Arena.ofAuto().allocate(bytes, 64);
+        // The arena has zeroed it, which makes all of it resident before its use.
+        MemoryAdvice.discard(allocated.address(), bytes);
         this.memory = allocated;
         this.base = allocated.address();
         this.capacity = capacity;
