@@ -24,6 +24,8 @@ final class PerformanceTargets {
             ratio("aof.set.p64.cpu", 0.6),
             ratio("always.set.p1.throughput", 1.1),
             ratio("memory.resident", 0.65),
+            ratio("memory.added", 0.9),
+            own("features.idle.resident", 110),
             own("memory.pause.p999", 5),
             own("memory.pause.max", 20),
             own("memory.heap.max", 256),

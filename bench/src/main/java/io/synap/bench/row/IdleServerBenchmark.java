@@ -19,7 +19,9 @@ import java.util.concurrent.locks.LockSupport;
  * @param withPeers false for a cluster, whose stage has a single server as its peer
  */
 public record IdleServerBenchmark(String suite, boolean withPeers) implements BenchmarkScenario {
-    private static final Duration SETTLE = Duration.ofSeconds(8);
+    /** The JVM returns what its compilers have freed every 15 seconds. */
+    private static final Duration SETTLE = Duration.ofSeconds(16);
+
     private static final Duration CLUSTER_SETTLE = Duration.ofSeconds(60);
     private static final Duration SAMPLE_TIME = Duration.ofSeconds(4);
 
@@ -29,7 +31,7 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
                 env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.EVERYSEC);
         String all = withPeers ? "" : ", all members";
         String one = withPeers ? "" : ", one member";
-        pause(env.settings().quick() ? Duration.ZERO : withPeers ? SETTLE : CLUSTER_SETTLE);
+        settle(env, withPeers ? SETTLE : CLUSTER_SETTLE);
         for (int round = 0; round < env.rounds(); round++) {
             List<CpuStopwatch> watches = new ArrayList<>();
             for (BenchServer server : servers) {
@@ -59,6 +61,15 @@ public record IdleServerBenchmark(String suite, boolean withPeers) implements Be
                         .add(server.name(), server.residentKib() / 1024.0);
             }
         }
+    }
+
+    /** Waits until the resident memory of single servers is stable. */
+    static void settle(BenchmarkEnvironment env) {
+        settle(env, SETTLE);
+    }
+
+    private static void settle(BenchmarkEnvironment env, Duration time) {
+        pause(env.settings().quick() ? Duration.ZERO : time);
     }
 
     private static double percentOfCore(CpuStopwatch watch) throws IOException {

@@ -12,8 +12,10 @@ import io.synap.bench.server.ServerLaunchOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.OptionalLong;
 
 /** Memory with many keys, and the garbage collector's pauses under a mixed load. Confined to the measuring thread. */
@@ -29,9 +31,7 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
                 env.start(env.sources(), BenchPersistenceMode.NONE, options -> logged(options, logFolder));
         BenchServer ours = servers.getFirst();
         Path log = logFolder.resolve(ours.pid() + ".log");
-        for (BenchServer server : env.turns(0, servers)) {
-            load(env, server);
-        }
+        loadAll(env, servers);
         int linesBefore = lines(log).size();
         mixed(env, ours);
         List<String> during = lines(log);
@@ -56,6 +56,23 @@ public final class KeyMemoryBenchmark implements BenchmarkScenario {
 
     private static List<String> lines(Path log) throws IOException {
         return Files.exists(log) ? Files.readAllLines(log) : List.of();
+    }
+
+    private static void loadAll(BenchmarkEnvironment env, List<BenchServer> servers)
+            throws IOException, InterruptedException {
+        IdleServerBenchmark.settle(env);
+        Map<String, Long> emptyKib = new HashMap<>();
+        for (BenchServer server : env.turns(0, servers)) {
+            emptyKib.put(server.name(), server.residentKib());
+            load(env, server);
+        }
+        IdleServerBenchmark.settle(env);
+        long keys = env.settings().keys();
+        for (BenchServer server : servers) {
+            long addedKib = server.residentKib() - emptyKib.getOrDefault(server.name(), 0L);
+            env.versusRedis("memory.added", String.format(Locale.ROOT, "added by %,d keys", keys), "MiB")
+                    .add(server.name(), addedKib / 1024.0);
+        }
     }
 
     private static void load(BenchmarkEnvironment env, BenchServer server) throws IOException, InterruptedException {
