@@ -7,12 +7,12 @@ import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.cli.output.ProgressBar;
 import io.synap.cli.resp.ConfigAndSlowlogCliCommands;
+import io.synap.protocol.file.DurableRename;
 import io.synap.protocol.rdb.RdbFileWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /** The command {@code export}. Stateless. */
@@ -54,7 +54,7 @@ public final class RdbExportCommand {
                     throw new IOException("a shard has migrated during the export, so keys can be missing; repeat it");
                 }
                 writer.finish();
-                Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+                DurableRename.replace(partial, file);
                 return report(exporter, writer, change, run.output());
             } finally {
                 Files.deleteIfExists(partial);
@@ -75,6 +75,9 @@ public final class RdbExportCommand {
         output.note(
                 "an RDB file cannot contain queues, the settings and offsets of topics, the settings of rooms, users,"
                         + " and the server's own rooms (" + exporter.internalRooms() + ")");
+        if (exporter.hasSuspendedExpiry()) {
+            output.note("'import redis --follow' has suspended expiry; the file has the TTLs of its source");
+        }
         if (change == WriteCounter.Change.WRITES) {
             output.note("the server executed writes during the export, so the file is not a point-in-time snapshot");
         }

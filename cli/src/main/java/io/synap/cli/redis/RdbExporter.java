@@ -21,9 +21,21 @@ final class RdbExporter {
     /** MEMORY USAGE does not count the events of a room that are on disk. */
     private static final int DUMP_EVENTS_MAX = 500;
 
+    /** In a transaction, DUMP of a larger collection would block its shard for too long. */
+    private static final long TRANSACTION_BYTES_MAX = 256 << 10;
+
     private static final int ATTEMPTS_MAX = 3;
 
-    private record Key(ImportedKey key, String type, long bytes) {}
+    /** The reply of PEXPIRETIME for a missing key. */
+    private static final long ABSENT = -2;
+
+    /** A key without its deadline, which is read together with the value. */
+    private record Key(ImportedKey key, String type, long bytes) {
+        /** Outside a transaction DUMP reads a collection in steps, as it was at the start. */
+        boolean isDumpedInSteps() {
+            return bytes > TRANSACTION_BYTES_MAX && !type.equals("string") && !type.equals("stream");
+        }
+    }
 
     /** Ends the reading of a key. */
     private static final class Abandoned extends RuntimeException {
@@ -41,6 +53,7 @@ final class RdbExporter {
     private final KeyFingerprints seen;
     private final ProgressBar progress;
     private long internalRooms;
+    private boolean hasSuspendedExpiry;
 
     RdbExporter(RdbFileWriter file, KeyFingerprints seen, ProgressBar progress) {
         this.file = file;
@@ -50,6 +63,10 @@ final class RdbExporter {
 
     long internalRooms() {
         return internalRooms;
+    }
+
+    boolean hasSuspendedExpiry() {
+        return hasSuspendedExpiry;
     }
 
     void export(RedisNodeConnections nodes) {
@@ -74,7 +91,7 @@ final class RdbExporter {
                 (seen.add(database, name) ? names : repeated).add(name);
             }
         }
-        List<Key> group = new ArrayList<>();
+        List<ImportedKey> group = new ArrayList<>();
         long bytes = 0;
         for (Key each : describe(node.connection, database, names)) {
             if (bytes + each.bytes > GROUP_BYTES) {
@@ -82,9 +99,11 @@ final class RdbExporter {
                 bytes = 0;
             }
             if (each.type.equals("stream") && (each.bytes > GROUP_BYTES || isLong(node, each.key))) {
-                exportInPages(node.connection, each);
+                exportInPages(node.connection, each.key);
+            } else if (each.isDumpedInSteps()) {
+                dumpInSteps(node.connection, each.key);
             } else {
-                group.add(each);
+                group.add(each.key);
                 bytes += each.bytes;
             }
         }
@@ -104,62 +123,124 @@ final class RdbExporter {
     private List<Key> describe(CliRespConnection synap, long database, List<byte[]> names) {
         for (byte[] name : names) {
             synap.send(List.of("TYPE", name));
-            synap.send(List.of("PEXPIRETIME", name));
             synap.send(List.of("MEMORY", "USAGE", name));
         }
         List<Key> keys = new ArrayList<>();
         for (byte[] name : names) {
             Optional<Value> type = RedisNodeConnections.unlessRefused(synap::receive);
-            Optional<Value> deadline = RedisNodeConnections.unlessRefused(synap::receive);
             long bytes = RedisNodeConnections.unlessRefused(synap::receive)
                     .filter(size -> !size.isNull())
                     .map(Value::integer)
                     .orElse(GROUP_BYTES + 1);
-            if (type.isEmpty() || deadline.isEmpty()) {
-                results.skip("the user may not read it", new ImportedKey(database, name, 0));
-            } else if (deadline.get().integer() != -2) {
-                ImportedKey key = new ImportedKey(
-                        database, name, Math.max(0, deadline.get().integer()));
+            ImportedKey key = new ImportedKey(database, name, 0);
+            if (type.isEmpty()) {
+                results.skip("the user may not read it", key);
+            } else if (!type.get().text().equals("none")) {
                 keys.add(new Key(key, type.get().text(), bytes));
             }
         }
         return keys;
     }
 
-    /** Exports the keys, and empties the list. */
-    private void dump(CliRespConnection synap, List<Key> keys) {
-        keys.forEach(each -> synap.send(List.of("DUMP", each.key.name())));
-        List<Key> refused = new ArrayList<>();
-        for (Key each : keys) {
-            ImportedKey key = each.key;
-            try {
-                if (synap.receive((in, length) -> file.key(key.database(), key.name(), key.deadline(), in, length))) {
-                    results.imported++;
-                }
-            } catch (SynapClientException failure) {
-                if (!RedisNodeConnections.isRefusal(failure) && !failure.code().equals("BUSY")) {
-                    throw failure;
-                }
-                refused.add(each);
+    /** Exports each key with a transaction, so that its value and its TTL belong together. Empties the list. */
+    private void dump(CliRespConnection synap, List<ImportedKey> keys) {
+        for (ImportedKey key : keys) {
+            synap.send(List.of("MULTI"));
+            synap.send(List.of("PEXPIRETIME", key.name()));
+            synap.send(List.of("DUMP", key.name()));
+            synap.send(List.of("EXEC"));
+        }
+        List<ImportedKey> refused = new ArrayList<>();
+        for (ImportedKey key : keys) {
+            // OK, and twice QUEUED. EXEC repeats a refusal.
+            for (int i = 0; i < 3; i++) {
+                var _ = RedisNodeConnections.unlessRefused(synap::receive);
+            }
+            if (!receiveArrayHead(synap)
+                    || !receiveDump(synap, key, synap.receive().integer())) {
+                refused.add(key);
             }
         }
         keys.clear();
-        refused.forEach(each -> exportInPages(synap, each));
+        refused.forEach(key -> exportInPages(synap, key));
+    }
+
+    private static boolean receiveArrayHead(CliRespConnection synap) {
+        try {
+            var _ = synap.receiveLine();
+            return true;
+        } catch (SynapClientException failure) {
+            if (!failure.code().equals("EXECABORT")) {
+                throw failure;
+            }
+            return false;
+        }
+    }
+
+    /** The deadline is read before and after DUMP. Only if it has changed does the key need a transaction. */
+    private void dumpInSteps(CliRespConnection synap, ImportedKey key) {
+        RdbFileWriter.Mark start = file.mark();
+        long exported = results.imported;
+        Optional<Long> deadline = deadline(synap, key);
+        synap.send(List.of("DUMP", key.name()));
+        if (!receiveDump(synap, key, deadline.orElse(ABSENT)) || deadline.isEmpty()) {
+            exportInPages(synap, key);
+        } else if (!deadline.equals(deadline(synap, key))) {
+            file.rollBack(start);
+            results.imported = exported;
+            dump(synap, new ArrayList<>(List.of(key)));
+        }
+    }
+
+    /** Empty if the user may not read it. */
+    private static Optional<Long> deadline(CliRespConnection synap, ImportedKey key) {
+        return RedisNodeConnections.unlessRefused(() -> synap.call("PEXPIRETIME", key.name()))
+                .map(Value::integer);
+    }
+
+    /** Receives the reply of DUMP, and returns false if it is a refusal. */
+    private boolean receiveDump(CliRespConnection synap, ImportedKey key, long deadline) {
+        try {
+            var _ = synap.receive((payload, length) -> {
+                if (deadline != ABSENT) {
+                    file.key(key.database(), key.name(), original(deadline), payload, length, this::original);
+                    results.imported++;
+                }
+            });
+            return true;
+        } catch (SynapClientException failure) {
+            if (!RedisNodeConnections.isRefusal(failure) && !failure.code().equals("BUSY")) {
+                throw failure;
+            }
+            return false;
+        }
+    }
+
+    /** The deadline for the file, or 0 for none. */
+    private long original(long stored) {
+        long deadline = SuspendedExpiry.original(stored);
+        hasSuspendedExpiry |= deadline != stored;
+        return Math.max(0, deadline);
+    }
+
+    private RdbValueElement original(RdbValueElement item) {
+        return item instanceof RdbValueElement.Field(byte[] name, byte[] value, long deadline)
+                ? new RdbValueElement.Field(name, value, original(deadline))
+                : item;
     }
 
     /** Pages of a collection that changes can repeat or omit elements, so WATCH guards them. Events have a fixed order. */
-    private void exportInPages(CliRespConnection synap, Key key) {
+    private void exportInPages(CliRespConnection synap, ImportedKey named) {
         RdbFileWriter.Mark start = file.mark();
-        boolean isGuarded = !key.type.equals("stream");
         String obstacle = "it is too large for DUMP, and changes while it is read";
         try {
             for (int i = 0; i < ATTEMPTS_MAX; i++) {
-                var _ = isGuarded ? synap.call("WATCH", key.key.name()) : null;
-                if (!write(synap, key, false)) {
-                    file.rollBack(start);
-                    var _ = write(synap, key, true);
-                }
-                if (!isGuarded || isUnchanged(synap)) {
+                var _ = synap.call("WATCH", named.name());
+                String type = synap.call("TYPE", named.name()).text();
+                long deadline = synap.call("PEXPIRETIME", named.name()).integer();
+                ImportedKey key = new ImportedKey(named.database(), named.name(), original(deadline));
+                boolean isRead = tryWrite(synap, key, type);
+                if ((isUnchanged(synap) || type.equals("stream")) && isRead) {
                     results.imported += file.size() > start.position() ? 1 : 0;
                     return;
                 }
@@ -169,10 +250,27 @@ final class RdbExporter {
             obstacle = String.valueOf(unsupported.getMessage());
         } catch (SynapClientException failure) {
             obstacle = RedisImportTarget.refusal(failure);
-            var _ = synap.call("UNWATCH");
         }
+        var _ = synap.call("UNWATCH");
         file.rollBack(start);
-        results.skip(obstacle, key.key);
+        results.skip(obstacle, named);
+    }
+
+    /** Returns false if the key has another type by now. */
+    private boolean tryWrite(CliRespConnection synap, ImportedKey key, String type) {
+        RdbFileWriter.Mark start = file.mark();
+        try {
+            if (!write(synap, key, type, false)) {
+                file.rollBack(start);
+                var _ = write(synap, key, type, true);
+            }
+            return true;
+        } catch (SynapClientException failure) {
+            if (!failure.code().equals("WRONGTYPE")) {
+                throw failure;
+            }
+            return false;
+        }
     }
 
     private static boolean isUnchanged(CliRespConnection synap) {
@@ -181,8 +279,7 @@ final class RdbExporter {
     }
 
     /** Returns false if the key needs the format with deadlines of fields. */
-    private boolean write(CliRespConnection synap, Key each, boolean withDeadlines) {
-        ImportedKey key = each.key;
+    private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withDeadlines) {
         boolean[] fits = {true};
         file.key(
                 key.database(),
@@ -195,9 +292,9 @@ final class RdbExporter {
                             }
                             fits[0] &= withDeadlines
                                     || !(item instanceof RdbValueElement.Field field && field.deadline() != 0);
-                            items.accept(item);
+                            items.accept(original(item));
                         })
-                        .read(each.type));
+                        .read(type));
         return fits[0];
     }
 }

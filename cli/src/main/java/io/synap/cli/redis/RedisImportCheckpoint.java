@@ -6,11 +6,11 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.CliOutput;
 import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.wire.Value;
+import io.synap.protocol.file.DurableRename;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -109,7 +109,7 @@ final class RedisImportCheckpoint {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.SYNC);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+            DurableRename.replace(next, file);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -77,6 +77,11 @@ final class SuspendedExpiry {
         return deadline >= SHIFT && deadline < 2 * SHIFT;
     }
 
+    /** The source's deadline for one that Synap has stored. */
+    static long original(long stored) {
+        return isShifted(stored) ? stored - SHIFT : stored;
+    }
+
     /** Whether a deadline that Synap has stored has passed in the source. */
     static boolean hasPassed(long stored) {
         return isShifted(stored) && stored - SHIFT <= System.currentTimeMillis() + CLOCK_SKEW_MILLIS;

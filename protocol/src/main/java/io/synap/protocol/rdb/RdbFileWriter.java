@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Writes an RDB file without holding a value in memory. It has the version of Redis 7.0, or that of Valkey 9 if Redis cannot
@@ -45,20 +46,32 @@ public final class RdbFileWriter {
      * Adds a key with the value in a payload of DUMP that {@link DumpPayloadWriter} has written.
      *
      * @param deadline milliseconds since 1970; 0 for none
+     * @param timedFields replaces each field of a hash that has deadlines of fields
      */
-    public void key(long inDatabase, byte[] name, long deadline, InputStream payload, long length) {
+    public void key(
+            long inDatabase,
+            byte[] name,
+            long deadline,
+            InputStream payload,
+            long length,
+            UnaryOperator<RdbValueElement> timedFields) {
         try {
             int type = payload.read();
-            if (type == RdbTypes.STREAM_2) {
-                // The payload has the encoding of Redis, which crashes Valkey 9 for some sizes of a field.
+            boolean isTimed = type == RdbTypes.HASH_OF_VALKEY;
+            if (isTimed || type == RdbTypes.STREAM_2) {
+                // A stream's payload has the encoding of Redis, which crashes Valkey 9 for some sizes of a field.
                 InputStream whole =
                         new SequenceInputStream(new ByteArrayInputStream(new byte[] {(byte) type}), payload);
                 key(
                         inDatabase,
                         name,
                         deadline,
-                        false,
-                        items -> RdbDumpPayload.readValue(whole, length, Integer.MAX_VALUE, items));
+                        isTimed,
+                        items -> RdbDumpPayload.readValue(
+                                whole,
+                                length,
+                                Integer.MAX_VALUE,
+                                item -> items.accept(isTimed ? timedFields.apply(item) : item)));
                 return;
             }
             head(inDatabase, name, deadline, type);

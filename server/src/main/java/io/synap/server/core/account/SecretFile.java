@@ -1,12 +1,12 @@
 package io.synap.server.core.account;
 
+import io.synap.protocol.file.DurableRename;
 import io.synap.protocol.text.TextEncoding;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
@@ -63,7 +63,7 @@ public final class SecretFile {
             channel.write(StandardCharsets.UTF_8.encode(secret + "\n"));
             channel.force(true);
         }
-        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableRename.replace(unfinished, file);
     }
 
     /** A secret that nobody can guess, of letters, digits, dashes and underscores. */

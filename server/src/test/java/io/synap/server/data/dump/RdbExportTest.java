@@ -8,8 +8,12 @@ import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +63,81 @@ final class RdbExportTest extends RedisMigrationFixture {
         startRedis("valkey-server");
         RedisSampleData.assertSame(withoutDeliveryTimes(theirs), withoutDeliveryTimes(ours));
         assertThat(theirs.call("HPEXPIRETIME", "hash", "FIELDS", "1", "a")).contains(RedisSampleData.DEADLINE);
+    }
+
+    @Test
+    void valueAndTtlAreOfTheSameMoment() throws IOException {
+        startSynap();
+        RedisSampleData synap = new RedisSampleData(ours);
+        String large = " x".repeat(4).replace("x", "x".repeat(100_000));
+        synap.run("SET persisted old", "SET expiring old", "RPUSH large" + large, "RPUSH paged" + large);
+        synap.run("EXPIRE persisted 9000", "EXPIRE large 9000", "EXPIRE paged 9000", "RPUSH busy" + large);
+        LockstepRespProxy proxy = keep(new LockstepRespProxy(port));
+        RedisSampleData writer = new RedisSampleData(keep(new RawRespConnection(port)));
+        Map.of(
+                        "DUMP persisted", List.of("SET persisted new"),
+                        "DUMP expiring", List.of("SET expiring new PXAT " + RedisSampleData.DEADLINE),
+                        "DUMP large", List.of("RPUSH large new", "PERSIST large"),
+                        "DUMP busy", List.of("RPUSH busy new"),
+                        "LRANGE paged 0 1", List.of("DEL paged", "SADD paged new"))
+                .forEach((command, writes) -> proxy.before(command, () -> {
+                    writer.run(writes.toArray(String[]::new));
+                    return "";
+                }));
+        proxy.before("DUMP paged", () -> "-ERR too large\r\n");
+        port = proxy.port();
+
+        String result = export();
+        assertThat(proxy.hasRunAllSteps()).isTrue();
+        startRedis("redis-server");
+        for (String key : List.of("persisted", "expiring", "large", "busy", "paged")) {
+            assertThat(theirs.call("PEXPIRETIME", key)).as(key).isEqualTo(ours.call("PEXPIRETIME", key));
+        }
+        RedisSampleData.assertSame(content(theirs), content(ours));
+        assertThat(result).contains("exported 5").endsWith("skipped 0 [0]");
+    }
+
+    @Test
+    void ttlsAreThoseOfAFollowedSource() throws IOException {
+        RedisSampleData source = startRedis("valkey-server");
+        String deadline = " PXAT " + RedisSampleData.DEADLINE;
+        source.run("SET text 1" + deadline, "HSETEX hash" + deadline + " FIELDS 1 f 1", "HSET hash lasting 1");
+        for (int i = 0; i < 600; i++) {
+            source.run("XADD paged * f 1");
+        }
+        source.run("PEXPIREAT paged " + RedisSampleData.DEADLINE);
+        startSynap();
+        Running follow = start("import", "--follow", url(""), "--spool", folder);
+        follow.await("safe to switch");
+
+        String result = export();
+        assertThat(follow.stop()).endsWith("[0]");
+        startRedis("valkey-server");
+        for (String query : List.of("PEXPIRETIME text", "PEXPIRETIME paged", "HPEXPIRETIME hash FIELDS 1 f")) {
+            assertThat(theirs.call(query.split(" ", -1))).as(query).contains(RedisSampleData.DEADLINE);
+        }
+        assertThat(theirs.call("HTTL", "hash", "FIELDS", "1", "lasting")).contains(":-1");
+        assertThat(result).contains("has suspended expiry").endsWith("skipped 0 [0]");
+    }
+
+    @Test
+    void fileIsSyncedAndThenItsDirectory() throws IOException {
+        startSynap();
+        Path events = folder.resolve("events.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            assertThat(export()).endsWith("[0]");
+            recording.dump(events);
+        }
+
+        assertThat(RecordingFile.readAllEvents(events).stream()
+                        .sorted(Comparator.comparing(RecordedEvent::getStartTime))
+                        .map(event ->
+                                Path.of(String.valueOf(event.getString("path"))).normalize())
+                        .filter(path -> path.equals(folder) || path.toString().contains("synap-export-"))
+                        .map(path -> path.equals(folder) ? "directory" : "file"))
+                .endsWith("file", "directory");
     }
 
     @Test

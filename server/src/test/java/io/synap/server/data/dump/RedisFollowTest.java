@@ -145,23 +145,119 @@ final class RedisFollowTest extends RedisMigrationFixture {
         assertThat(follow.result()).contains("Synap has no database 16").endsWith("[1]");
 
         follow = following(url(""));
-        redis.run("MULTI", "CLIENT KILL TYPE replica", "SET long " + "x".repeat(100_000), "EXEC");
-        for (int i = 0; i < 100 && !follow.printed().contains("complete"); i++) {
-            redis.run("CLIENT KILL TYPE replica", "SET long " + "x".repeat(100_000));
+        // Redis trims its backlog in blocks, so one large value could keep the offset.
+        redis.run("MULTI", "CLIENT KILL TYPE replica");
+        for (int i = 0; i < 20; i++) {
+            redis.run("SET long " + "x".repeat(10_000));
         }
+        redis.run("EXEC");
         assertThat(follow.result()).contains("cannot continue at offset").endsWith("[1]");
 
         redis.run("FLUSHALL");
         ours.call("FLUSHALL");
         redis.run("SET ttl 1 PXAT " + RedisSampleData.DEADLINE);
+        // A server that stops can still answer, so a proxy cuts all connections at once.
+        int direct = port;
+        FaultProxy proxy = keep(new FaultProxy(direct));
+        port = Integer.parseInt(proxy.endpoint().replace("127.0.0.1:", ""));
         follow = following(url(""));
-        stopSynap();
+        proxy.refuse();
+        proxy.reset();
         assertThat(follow.result())
                 .contains("the connection to Synap is lost", "restore-ttls")
                 .endsWith("[1]");
+        stopSynap();
+        port = direct;
         startSynap();
         assertThat(start("import", "restore-ttls").result()).isEqualTo("restored 1 [0]");
         assertThat(ours.call("PEXPIRETIME", "ttl")).contains(RedisSampleData.DEADLINE);
+    }
+
+    /** The proxy is the source's address, which stays when another process takes over. */
+    private void replaceSource(FaultProxy address, RawRespConnection old, int next) throws IOException {
+        address.target(next);
+        old.send("SHUTDOWN NOSAVE NOW\r\n");
+        var _ = old.untilClosed();
+    }
+
+    @ParameterizedTest
+    @Tag("nightly")
+    @CsvSource({"redis-server", "valkey-server"})
+    void restartContinuesOnlyIfTheSourceHasLostNothing(String program) throws IOException {
+        RedisSampleData redis = startRedis(program, "--repl-ping-replica-period", "3600");
+        startSynap();
+        FaultProxy address = keep(new FaultProxy(theirs.port()));
+        Running follow = following("redis://" + address.endpoint());
+        redis.run("SELECT 15", "INCR n", "SAVE");
+        Eventually.holds(() -> ours.call("INFO", "keyspace").contains("db15"));
+
+        RawRespConnection old = theirs;
+        redis = startRedis(program, "--repl-ping-replica-period", "3600");
+        redis.run("INCR n", "SAVE", "INCR n", "INCR n");
+        replaceSource(address, old, theirs.port());
+        follow.await("partial resync");
+        Eventually.holds(() -> ours.call("GET", "n").equals("$1\r\n3\r\n"));
+        RedisSampleData.assertSame(content(ours), content(theirs));
+
+        // It lacks two writes, and its offset passes that of the copy.
+        old = theirs;
+        startRedis(program).run("SET other " + "x".repeat(1000));
+        replaceSource(address, old, theirs.port());
+        assertThat(follow.result())
+                .contains("cannot continue at offset", "complete no")
+                .endsWith("[1]");
+    }
+
+    /** Starts a replica of {@link #theirs}, which becomes that. It returns when the replica has the command stream. */
+    private RedisSampleData startReplica(String program) throws IOException {
+        RawRespConnection primary = theirs;
+        RedisSampleData replica = startRedis(
+                program, "--replicaof", "127.0.0.1", "" + primary.port(), "--repl-ping-replica-period", "3600");
+        Eventually.holds(() -> theirs.call("INFO", "replication").contains("master_link_status:up"));
+        primary.call("INCR", "n");
+        Eventually.holds(() -> theirs.call("GET", "n").equals(primary.call("GET", "n")));
+        return replica;
+    }
+
+    @ParameterizedTest
+    @Tag("nightly")
+    @CsvSource({"redis-server", "valkey-server"})
+    void failoverContinuesOnlyIfTheNewPrimaryHasLostNothing(String program) throws IOException {
+        startRedis(program, "--repl-ping-replica-period", "3600");
+        startSynap();
+        FaultProxy address = keep(new FaultProxy(theirs.port()));
+        Running follow = following("redis://" + address.endpoint());
+
+        RawRespConnection old = theirs;
+        startReplica(program).run("REPLICAOF NO ONE", "INCR n");
+        replaceSource(address, old, theirs.port());
+        follow.await("partial resync");
+        assertEndsWithSameContent(follow);
+
+        ours.call("FLUSHALL");
+        follow = following("redis://" + address.endpoint());
+        old = theirs;
+        startReplica(program).run("REPLICAOF NO ONE", "SET other " + "x".repeat(1000));
+        old.call("SET", "lost", "1");
+        Eventually.holds(() -> ours.call("EXISTS", "lost").equals(":1\r\n"));
+        replaceSource(address, old, theirs.port());
+        assertThat(follow.result())
+                .contains("cannot continue at offset", "complete no")
+                .endsWith("[1]");
+    }
+
+    @Test
+    void demotedSourceEndsTheImport() throws IOException {
+        RedisSampleData redis = startRedis("valkey-server");
+        startSynap();
+        Running follow = following(url(""));
+        startReplica("valkey-server");
+
+        redis.run("FAILOVER");
+
+        assertThat(follow.result())
+                .contains("has become a replica", "complete no")
+                .endsWith("[1]");
     }
 
     @Test
