@@ -36,11 +36,10 @@ final class RespKeyCommands {
         table.add(KeyDescriptors.EXISTS, call -> countPresent(call, false));
         table.add(KeyDescriptors.TOUCH, call -> countPresent(call, true));
         table.add(KeyDescriptors.KEY_TYPE, call -> call.reply().simple(RespKeyReader.type(call, 1)));
-        RespCommandTable resumable = table.resumable();
-        resumable.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
-        resumable.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
-        resumable.add(KeyDescriptors.KEY_COPY, this::copy);
-        resumable.add(
+        table.add(KeyDescriptors.KEY_RENAME, call -> rename(call, false));
+        table.add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true));
+        table.add(KeyDescriptors.KEY_COPY, this::copy);
+        table.add(
                 KeyDescriptors.MOVE,
                 call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
         table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));

@@ -41,7 +41,7 @@ final class RespStreamClaimCommands {
     }
 
     void register(RespCommandTable table) {
-        table.resumable().add(SharedGroupDescriptors.XCLAIM, this::claim);
+        table.add(SharedGroupDescriptors.XCLAIM, this::claim);
         table.add(SharedGroupDescriptors.XAUTOCLAIM, this::autoClaim);
     }
 

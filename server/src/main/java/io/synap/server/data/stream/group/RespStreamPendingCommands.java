@@ -33,7 +33,7 @@ final class RespStreamPendingCommands {
 
     void register(RespCommandTable table) {
         table.add(SharedGroupDescriptors.ACK, this::acknowledge);
-        table.resumable().add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
+        table.add(SharedGroupDescriptors.PENDING_COMMAND, this::pending);
     }
 
     private void acknowledge(RespCommandContext call) {
