@@ -1,4 +1,4 @@
-package io.synap.bench.row;
+package io.synap.bench.stall;
 
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.BenchRespClient;
