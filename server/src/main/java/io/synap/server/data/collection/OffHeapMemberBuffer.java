@@ -33,6 +33,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     private long table;
 
     private int slots;
+    private int usedSlots;
 
     /** Raises the limit of the process to twice this size of a result. */
     public static void allow(long resultBytes) {
@@ -64,8 +65,8 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
     public boolean addIfAbsent(long address, int length) {
-        if (size >= slots / 4 * 3) {
-            growTable();
+        if (usedSlots >= slots / 4 * 3) {
+            growTable(2L * slots);
         }
         int hash = (int) KeyHash.hash(address, length, SEED);
         long slot = slot(hash, address, length);
@@ -73,8 +74,21 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
             return false;
         }
         add(address, length);
+        usedSlots++;
         RawMemory.putLong(slot, (long) hash << Integer.SIZE | (end - length));
         return true;
+    }
+
+    /**
+     * Prepares {@link #addIfAbsent} for at least this many members, because a large table is rehashed in one step.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public void expect(long members) {
+        long needed = Long.highestOneBit(members * 4 / 3) * 2;
+        if (needed > slots) {
+            growTable(needed);
+        }
     }
 
     /** Whether {@link #addIfAbsent} has added it. */
@@ -105,10 +119,10 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
     }
 
-    private void growTable() {
+    private void growTable(long wantedSlots) {
         long old = table;
         long oldBytes = (long) Long.BYTES * slots;
-        long bytes = Math.max(BYTES_MIN, 2 * oldBytes);
+        long bytes = Math.max(BYTES_MIN, Long.BYTES * wantedSlots);
         table = allocate(bytes);
         slots = (int) (bytes / Long.BYTES);
         for (long at = old; at < old + oldBytes; at += Long.BYTES) {
@@ -197,6 +211,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         end = 0;
         size = 0;
         slots = 0;
+        usedSlots = 0;
     }
 
     /** Ends a reply with all members, and closes this. */

@@ -64,6 +64,9 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
         }
         sets = retained;
         result.close();
+        if (kind == Kind.SUNION) {
+            result.expect(sets.stream().mapToLong(CollectionCursor::size).max().orElse(0));
+        }
         visited = 0;
         probeIndex = 1;
         hasMember = sets.getFirst().seek(0);

@@ -118,6 +118,9 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
             // Redis adds the scores in this order, on which the rounding depends.
             inputs.sort(Comparator.comparingLong(input -> input.items().size()));
         }
+        if (kind == Kind.ZUNION) {
+            rows.expectMerged(inputs.getLast().items().size());
+        }
         visited = 0;
         probeIndex = 0;
         hasMember = inputs.getFirst().items().seek(0);

@@ -84,6 +84,11 @@ final class SortBuffer implements AutoCloseable {
         }
     }
 
+    /** See {@link OffHeapMemberBuffer#expect}. */
+    void expectMerged(long members) {
+        data.expect(members);
+    }
+
     /** Whether a row with this score can be among so many first rows, given the scores of earlier calls. Others need not be added. */
     boolean mayBeAmong(long first, double score, boolean descending) {
         if (first > BEST_MAX) {
