@@ -4,6 +4,7 @@ import static io.synap.replication.tiering.HistoryNode.DIRECTORY;
 import static io.synap.replication.tiering.HistoryNode.RUN_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.synap.protocol.tiering.RunId;
 import io.synap.protocol.tiering.RunRange;
@@ -11,10 +12,14 @@ import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.doctor.IntegrityReport;
+import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -24,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -120,6 +126,56 @@ class HistoryDamageTest {
 
             assertThat(node.runs.unavailable()).containsExactly(run);
             assertThat(node.runs.unwrittenBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aRewriteWhoseSourceHasAReadErrorIsFetchedFromAnotherServer() throws IOException {
+        Path source = folder.path(storeTwoRuns().getFirst());
+        FileStore badSector = (FileStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("openForReading") && arguments[0].equals(source)) {
+                        throw new IOException("Input/output error");
+                    }
+                    try {
+                        return method.invoke(files, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+        SimulatedFileStore otherDisk = files.copy();
+        try (HistoryNode node = new HistoryNode(badSector, 2);
+                HistoryNode other = new HistoryNode(otherDisk, 2)) {
+            node.remove(20);
+            other.remove(20);
+            RunId run = Objects.requireNonNull(node.reseal());
+            assertThat(other.reseal()).isEqualTo(run);
+            node.settle();
+            other.settle();
+
+            assertThat(node.runs.unavailable()).containsExactly(run);
+            byte[] content = otherDisk.content(folder.path(run));
+            try (IncomingRun fetched = node.runs.receive(run)) {
+                fetched.write(content, 0, content.length);
+                fetched.commit();
+            }
+            node.snapshot();
+            assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 1);
+        }
+    }
+
+    @Test
+    void anInterruptedTransferIsNoDamage(@TempDir Path directory) throws IOException {
+        try (HistoryNode node = new HistoryNode(new DiskFileStore(), directory, true, 1)) {
+            RunId run = node.appendRun();
+            node.settle();
+
+            Thread.currentThread().interrupt();
+            Throwable failure = catchThrowable(() -> node.runs.send(run));
+            assertThat(Thread.interrupted()).isTrue();
+
+            assertThat(failure).isInstanceOf(IOException.class);
+            assertThat(node.runs.unavailable()).isEmpty();
         }
     }
 

@@ -194,6 +194,26 @@ class HistoryDurabilityTest {
     }
 
     @Test
+    void theLogIsTrimmedWhenHistoryReachesTheReserve() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            for (int i = 0; i < 8; i++) {
+                node.appendRun();
+            }
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+            assertThat(node.persistence.snapshots().taken()).isZero();
+            assertThat(filesWith(HistoryNode.marker(2))).hasSize(2);
+
+            node.runs.change(new RunStoreOptions(0, Long.MAX_VALUE));
+            node.idle(Duration.ofMinutes(1), Duration.ofSeconds(1));
+
+            assertThat(filesWith(HistoryNode.marker(2)))
+                    .singleElement()
+                    .matches(file -> file.startsWith(folder.path()));
+            assertThat(node.persistence.snapshots().taken()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void aFullDiskLosesNothing() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {

@@ -2,12 +2,22 @@ package io.synap.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.EngineOptions;
+import io.synap.engine.StorageEngine;
+import io.synap.engine.kv.LruLfuMode;
+import io.synap.replication.files.DiskFileStore;
+import io.synap.replication.fullsync.HashSeed;
+import io.synap.replication.raft.ClusterQuorumRecovery;
+import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.process.RespClient;
 import io.synap.server.process.SealedRoom;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -50,7 +60,7 @@ class ClusterHistoryRepairTest {
             files.remove(lostFile);
             for (Path data : all) {
                 Eventually.until(
-                        () -> unwrittenBytes(cluster, data.getFileName().toString()) == 0);
+                        () -> store(cluster, data.getFileName().toString()).unwrittenBytes() == 0);
                 Files.delete(SealedRoom.file(data, lostFile));
             }
 
@@ -71,7 +81,72 @@ class ClusterHistoryRepairTest {
         }
     }
 
-    private static long unwrittenBytes(InProcessCluster cluster, String member) {
-        return Objects.requireNonNull(cluster.node(member).history().store()).unwrittenBytes();
+    @Test
+    @Tag("nightly")
+    void appendsAreRefusedWhileAFollowerIsBelowItsReserve() throws IOException {
+        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+            SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
+            String follower = cluster.followers().getFirst();
+            new SealedRoom("room", leader).append(leader, 1);
+
+            store(cluster, follower).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+            Eventually.untilAskingRarely(() -> String.valueOf(leader.call("XADD", "room", "*", "v", "v"))
+                    .contains("the disk of the member " + follower));
+            assertThat(leader.call("SET", "key", "value")).isEqualTo("OK");
+
+            cluster.stop(follower);
+            Eventually.untilAskingRarely(() -> leader.call("XADD", "room", "*", "v", "v") instanceof String);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void survivorOfALostQuorumKeepsItsHistoryAndPassesItOn() throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(folder)) {
+            SealedRoom.Redis leader = redis(cluster, cluster.leader(), false);
+            String survivor = cluster.followers().getFirst();
+            Path data = folder.resolve(survivor);
+            SealedRoom room = new SealedRoom("room", leader);
+            room.append(leader, 2);
+            room.assertServedBy(redis(cluster, survivor, true));
+            TestServer.persistence(cluster.member(survivor).server())
+                    .snapshots()
+                    .snapshotNow()
+                    .join();
+            List<String> inSnapshot = SealedRoom.files(data);
+            room.append(leader, 2);
+            room.remove(leader, 2);
+            room.assertServedBy(redis(cluster, survivor, true));
+            InProcessCluster.VOTERS.forEach(cluster::stop);
+            // As if the disk had lagged, so that only the log has these events.
+            for (String file : SealedRoom.files(data)) {
+                if (!inSnapshot.contains(file)) {
+                    Files.delete(SealedRoom.file(data, file));
+                }
+            }
+
+            DiskFileStore files = new DiskFileStore();
+            SecureRandom random = new SecureRandom();
+            try (StorageEngine engine = new StorageEngine(
+                            new EngineOptions(HashSeed.of(files, data, random), LruLfuMode.LRU, 1 << 20));
+                    ClusterQuorumRecovery recovery =
+                            new ClusterQuorumRecovery(files, data, engine, Clock.systemUTC(), random)) {
+                recovery.recover(true);
+            }
+            cluster.start(survivor);
+            room.assertServedBy(redis(cluster, survivor, false));
+
+            String other = InProcessCluster.VOTERS.stream()
+                    .filter(name -> !name.equals(survivor))
+                    .findFirst()
+                    .orElseThrow();
+            Files.move(folder.resolve(other), folder.resolve("former"));
+            cluster.start(other);
+            room.assertServedBy(redis(cluster, other, true));
+        }
+    }
+
+    private static FileRunStore store(InProcessCluster cluster, String member) {
+        return Objects.requireNonNull(cluster.node(member).history().store());
     }
 }

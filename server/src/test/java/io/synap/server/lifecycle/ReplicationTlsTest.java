@@ -7,6 +7,7 @@ import io.synap.server.Eventually;
 import io.synap.server.TimingRetries;
 import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.process.RespClient.ErrorReply;
+import io.synap.server.process.SealedRoom;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -96,6 +98,31 @@ class ReplicationTlsTest {
             assertThat(follow(replica, "localhost", primary)).isEqualTo("OK");
             replica.awaitCopyOf(primary);
             assertThat(replica.redis("GET", "a")).isEqualTo("1");
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void historyFilesAreCopiedAndRepaired() throws Exception {
+        Path replicaData = folder.resolve("data-replica");
+        try (InProcessServerFixture primary = start(
+                        "primary",
+                        authority,
+                        "tls.client_certificates=required",
+                        "tls.client_ca=" + authority.authority());
+                InProcessServerFixture replica = start("replica", authority)) {
+            SealedRoom room = new SealedRoom("room", primary::redis);
+            room.append(primary::redis, 3);
+
+            assertThat(follow(replica, "localhost", primary)).isEqualTo("OK");
+            replica.awaitCopyOf(primary);
+            List<String> files = SealedRoom.awaitSameFiles(3, folder.resolve("data-primary"), replicaData);
+            SealedRoom.damage(SealedRoom.file(replicaData, files.getFirst()));
+
+            room.assertServedBy(replica::redis);
+            assertThat(TestServer.persistence(replica.server()).recovery().snapshot())
+                    .as("a full sync")
+                    .isPresent();
         }
     }
 

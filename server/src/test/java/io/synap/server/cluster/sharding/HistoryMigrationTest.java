@@ -190,9 +190,10 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
-    void shardWithADamagedFileStays() throws IOException {
-        createWithFiles(ROOM, 1);
+    void shardWithADamagedFileStaysUntilThatIsDeleted() throws IOException {
+        sealFile(ROOM);
         Path file = MigrationProbe.files(folder.resolve("group1")).getFirst();
+        sealFile(ROOM);
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
         Files.write(file, bytes);
@@ -202,6 +203,16 @@ class HistoryMigrationTest {
                 .contains(file.getFileName().toString());
 
         assertThat(placement(1).state()).isEqualTo(ShardPlacement.State.SERVED);
+
+        Files.delete(file);
+        groups.move(ROOM, 2);
+
+        assertThat(groups.call(2, "XRANGE", ROOM, "0", "0"))
+                .asString()
+                .contains(file.getFileName().toString());
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(folder.resolve("group2/history").resolve(file.getFileName()), bytes);
+        assertReads(2, ROOM, 0);
     }
 
     @Test

@@ -98,7 +98,8 @@ class HistoryLimitsTest {
     @ParameterizedTest
     @CsvSource({"1, 64mb", "1000000000, 16mb"})
     void appendsWaitWhileTheWriterOfFilesHangs(long memoryBytes, String memoryMax) throws Exception {
-        try (HistoryServer server = new HistoryServer(data, "memory.max=" + memoryMax)) {
+        try (HistoryServer server =
+                new HistoryServer(data, "memory.max=" + memoryMax, "persistence.history.read_timeout_millis=600000")) {
             server.rooms().create("r", RoomSettings.unchanged(), memoryBytes);
             CompletableFuture<Void> disk = new CompletableFuture<>();
             server.store().onWritten(disk::join);
@@ -122,6 +123,36 @@ class HistoryLimitsTest {
 
             assertThat(appends.get()).isTrue();
             assertThat(server.redis.call("XLEN", "r")).isEqualTo(48L * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    @Timeout(30)
+    void writesStopWaitingForADiskThatHangs() throws IOException {
+        try (HistoryServer server = new HistoryServer(
+                data, "memory.max=16mb", "memory.policy=noeviction", "persistence.history.read_timeout_millis=1")) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            CompletableFuture<Void> disk = new CompletableFuture<>();
+            server.store().onWritten(disk::join);
+            int count = 0;
+            try {
+                Object reply = server.append("r", count);
+                while (reply instanceof String) {
+                    reply = server.append("r", ++count);
+                }
+                assertThat(reply).asString().contains("HISTORYUNAVAILABLE", "read_timeout_millis");
+                int key = 0;
+                do {
+                    reply = server.redis.call("SET", "key" + key++, value(0));
+                } while ("OK".equals(reply));
+                assertThat(reply).asString().contains("OOM");
+            } finally {
+                disk.complete(null);
+            }
+
+            Eventually.until(() -> server.store().unwrittenBytes() == 0);
+            server.append("r", count, count + 1);
+            assertThat(server.redis.call("XLEN", "r")).isEqualTo(count + 1L);
         }
     }
 

@@ -15,6 +15,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.extension.LogServerFixture;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
@@ -148,6 +149,31 @@ class HistorySettingTest {
             var _ = server.redis.call("XLEN", "r");
             assertThat(server.redis.call("EXEC")).isEqualTo(List.of((long) EVENTS_PER_MB));
             server.assertHas("r", 0, EVENTS_PER_MB);
+        }
+    }
+
+    /** A backup has the file only under its present name. */
+    @Test
+    void runWhoseFileIsLostUnnoticedKeepsItsName(@TempDir Path backup) throws IOException {
+        try (HistoryServer server = new HistoryServer(data)) {
+            server.append("r", 0, EVENTS_PER_MB);
+            var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");
+            server.awaitMemory("r", MB / 2);
+            Path file = server.store()
+                    .path(server.node().engine().runs().keySet().iterator().next());
+            Files.move(file, backup.resolve("file"));
+            assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
+
+            try (var _ = new SealingThread(server.node(), server.store(), -1000)) {
+                Eventually.until(() -> !server.store().unavailable().isEmpty());
+            }
+
+            assertThat(server.redis.call("XRANGE", "r", "1", "1"))
+                    .asString()
+                    .contains("history/" + file.getFileName())
+                    .doesNotContain(data.toString());
+            Files.move(backup.resolve("file"), file);
+            server.assertHas("r", 1, EVENTS_PER_MB);
         }
     }
 

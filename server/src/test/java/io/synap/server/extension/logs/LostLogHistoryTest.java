@@ -110,10 +110,19 @@ class LostLogHistoryTest {
     }
 
     @Test
-    void filesAreUploadedAndListed() {
+    void filesAreUploadedExportedAndListed() {
         SearchFixture project = new SearchFixture(server, "uploaded");
 
-        project.upload("afterwards");
+        String file = project.upload("afterwards");
+        assertThat(project.ask("/export/jsonl", "from=0", "source=" + file)
+                        .text()
+                        .lines())
+                .singleElement()
+                .asString()
+                .contains("afterwards");
+        assertThat(project.ask("/export/jsonl", "from=" + (System.currentTimeMillis() + 3_600_000))
+                        .text())
+                .isEmpty();
 
         JsonNode files = project.ask("/files").ok().path("data");
         assertThat(files).hasSize(2);
