@@ -14,7 +14,6 @@ final class GroupDeliveryStager {
     private final SealedFieldReader fields;
     private final SharedConsumerGroup group;
     private final OperationBodyReader body;
-    private final boolean mayLower;
     /** All sealed events so far: after a miss, the cached ones must stay in the cache too. */
     private final RunRangeCollector ranges = new RunRangeCollector();
 
@@ -27,12 +26,10 @@ final class GroupDeliveryStager {
     private boolean missed;
 
     /** @param body stands after the group's name */
-    GroupDeliveryStager(
-            SealedFieldReader fields, SharedConsumerGroup group, OperationBodyReader body, boolean mayLower) {
+    GroupDeliveryStager(SealedFieldReader fields, SharedConsumerGroup group, OperationBodyReader body) {
         this.fields = fields;
         this.group = group;
         this.body = body;
-        this.mayLower = mayLower;
     }
 
     /** See {@link ShardHistory#stage}. */
@@ -68,7 +65,7 @@ final class GroupDeliveryStager {
     private void add(long event) {
         if (event != 0) {
             if (!missed && StoredStreamEvent.isSealed(event) && !fields.stage(event)) {
-                if (countAt != 0 && count > 0 && !fields.refuses && (mayLower || ranges.isFull())) {
+                if (countAt != 0 && count > 0 && !fields.refuses && ranges.isFull()) {
                     countMax = count;
                     RawMemory.putInt(countAt, count);
                     return;

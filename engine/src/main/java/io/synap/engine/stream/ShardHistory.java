@@ -81,6 +81,11 @@ public final class ShardHistory {
         table.candidates.onDue(listener);
     }
 
+    /** Sets the listener that is called, under the lock, at once and when {@link #hasSealable} has changed. */
+    public void onSealableChange(Runnable listener) {
+        table.candidates.onSealableChange(listener);
+    }
+
     /** Whether a sealable room may be above its {@code memoryBytes}. Only {@link #sealable} resets it. From any thread. */
     public boolean isSealDue() {
         return table.candidates.isDue();
@@ -138,12 +143,11 @@ public final class ShardHistory {
      * directly before the operation is applied, under the same lock and with the same time. Without it, the sink receives outlines. Other
      * operations are ignored.
      *
-     * <p>It may lower the count in the encoded operation. A claim by ids has no count, and needs all of its events.
+     * <p>It lowers the count in the encoded operation if about as much is cached as a miss asks for. A claim by ids has no count, and needs all of its events.
      *
-     * @param mayLower whether the count is lowered to what is cached; otherwise only if that is about as much as a miss asks for
      * @throws RunCacheMissException if fields must be loaded first; nothing has changed
      */
-    public void stage(long operation, long now, boolean mayLower) {
+    public void stage(long operation, long now) {
         byte type = EncodedOperation.type(operation);
         if (type < OperationType.SHARED_READ || type > OperationType.SHARED_AUTO_CLAIM || table.references.isEmpty()) {
             return;
@@ -157,8 +161,7 @@ public final class ShardHistory {
         SharedConsumerGroup group =
                 groups == null ? null : groups.find(body.of(operation).bytes(), body.bytesLength());
         if (groups != null && group != null && (group.room.runs != null || groups.keepsEvents())) {
-            new GroupDeliveryStager(table.fields, group, body, mayLower)
-                    .stage(type, Math.max(now, shardTime.getAsLong()));
+            new GroupDeliveryStager(table.fields, group, body).stage(type, Math.max(now, shardTime.getAsLong()));
         }
     }
 }

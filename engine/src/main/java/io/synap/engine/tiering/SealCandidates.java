@@ -16,6 +16,7 @@ public final class SealCandidates<R> {
     private final Set<R> resealable = new LinkedHashSet<>();
 
     private Runnable onDue = () -> {};
+    private Runnable onSealableChange = () -> {};
     private volatile boolean isDue;
     private volatile boolean hasSealable;
     private volatile boolean hasResealable;
@@ -28,6 +29,19 @@ public final class SealCandidates<R> {
     /** Sets the listener that is called when {@link #isDue} becomes true. */
     public void onDue(Runnable listener) {
         onDue = listener;
+    }
+
+    /** Sets the listener that is called at once, and when {@link #hasSealable} has changed. */
+    public void onSealableChange(Runnable listener) {
+        onSealableChange = listener;
+        listener.run();
+    }
+
+    private void updateSealable() {
+        if (hasSealable == sealable.isEmpty()) {
+            hasSealable = !sealable.isEmpty();
+            onSealableChange.run();
+        }
     }
 
     /** Whether a sealable room may be above its limit. */
@@ -49,7 +63,7 @@ public final class SealCandidates<R> {
             return;
         }
         if (sealable.add(room)) {
-            hasSealable = true;
+            updateSealable();
         }
         if (!isDue && isAboveLimit.test(room)) {
             isDue = true;
@@ -65,7 +79,7 @@ public final class SealCandidates<R> {
 
     public List<R> sealable() {
         sealable.removeIf(isSealable.negate());
-        hasSealable = !sealable.isEmpty();
+        updateSealable();
         isDue = sealable.stream().anyMatch(isAboveLimit);
         return List.copyOf(sealable);
     }
@@ -85,7 +99,7 @@ public final class SealCandidates<R> {
         sealable.clear();
         resealable.clear();
         isDue = false;
-        hasSealable = false;
+        updateSealable();
         hasResealable = false;
     }
 }

@@ -14,7 +14,6 @@ import io.synap.protocol.state.ShardImage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -39,7 +38,7 @@ final class SealedRoomComparisonTest {
     @Tag("nightly")
     void manyHistoriesGiveTheSameReplies() throws IOException {
         compare("manyHistoriesGiveTheSameReplies", 60);
-        assertThat(reached).containsKeys("seal", "reseal", "lowered count", "sealed dead letter", "copied run", "miss");
+        assertThat(reached).containsKeys("seal", "reseal", "sealed dead letter", "copied run", "miss");
     }
 
     private void compare(String test, int rounds) throws IOException {
@@ -189,14 +188,11 @@ final class SealedRoomComparisonTest {
         private void applyToBoth(Operation given) {
             Operation operation = given instanceof StreamOperation.Remove remove ? sparingTheLast(remove) : given;
             byte[] bytes = SealedRoomFixture.encoded(operation);
-            boolean mayLower = random.nextBoolean();
             var _ = sealed.store.loading(() -> {
-                SealedRoomFixture.with(bytes, address -> sealed.history.stage(address, general.now, mayLower));
+                SealedRoomFixture.with(bytes, address -> sealed.history.stage(address, general.now));
                 return true;
             });
-            boolean lowered = !Arrays.equals(bytes, SealedRoomFixture.encoded(operation));
-            reach("lowered count", lowered);
-            assertThat(!lowered || mayLower).isTrue();
+            assertThat(bytes).isEqualTo(SealedRoomFixture.encoded(operation));
             boolean delivers = operation instanceof SharedGroupOperation;
             assertSame(operation, sealed, each -> reply(each, bytes, delivers));
         }

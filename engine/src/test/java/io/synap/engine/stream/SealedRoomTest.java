@@ -194,22 +194,24 @@ final class SealedRoomTest {
     }
 
     @Test
-    void missOfAGroupReadChangesNothingAndTheLoggedCountIsWhatWasDelivered() {
+    void missOfAGroupReadChangesNothingAndStagedEventsOutlastTheCache() {
         fillAndSeal(100);
         createGroup();
         long digest = rooms.shard.digest();
         byte[] read = SealedRoomFixture.encoded(groupRead(50, false));
         var _ = sealed.seen(room(), room().event(0));
-        assertThatThrownBy(() -> SealedRoomFixture.with(read, address -> history.stage(address, rooms.now, false)))
+        assertThatThrownBy(() -> SealedRoomFixture.with(read, address -> history.stage(address, rooms.now)))
                 .isInstanceOf(RunCacheMissException.class);
         assertThat(rooms.shard.digest()).isEqualTo(digest);
-        SealedRoomFixture.with(read, address -> history.stage(address, rooms.now, true));
-        assertThat(read).isEqualTo(SealedRoomFixture.encoded(groupRead(8, false)));
+        var _ = store.loading(() -> {
+            SealedRoomFixture.with(read, address -> history.stage(address, rooms.now));
+            return true;
+        });
         // The cache loses the block between the check and the operation.
         var _ = sealed.seen(room(), room().event(80));
         List<Seen> delivered = new ArrayList<>();
         sealed.apply(read, delivery -> delivered.add(RoomEngineFixture.seen(GroupEventDelivery.event(delivery))));
-        assertThat(delivered).isEqualTo(sealed.events("r").subList(0, 8));
+        assertThat(delivered).isEqualTo(sealed.events("r").subList(0, 50));
     }
 
     @Test
@@ -225,7 +227,7 @@ final class SealedRoomTest {
                 10));
         byte[] read = SealedRoomFixture.encoded(groupRead(6_000, false));
         var _ = store.loading(() -> {
-            SealedRoomFixture.with(read, address -> history.stage(address, rooms.now, false));
+            SealedRoomFixture.with(read, address -> history.stage(address, rooms.now));
             return true;
         });
         List<Seen> delivered = new ArrayList<>();

@@ -143,7 +143,8 @@ final class LegacyRpcCodec {
                 lines.length == 1 ? null : AppliedIndex.parse(lines[1]),
                 ShardSequenceVector.parse(words[4]),
                 parseCapabilities(parts[1]),
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
     }
 
     private static String printCapabilities(MemberCapabilities member) {

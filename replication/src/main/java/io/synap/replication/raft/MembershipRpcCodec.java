@@ -101,6 +101,7 @@ final class MembershipRpcCodec {
                 .addAllSequences(toProto(status.sequences()))
                 .setCapabilities(toProto(status.capabilities()));
         status.connections().ifPresent(proto::setConnections);
+        proto.setBelowDiskReserve(status.isBelowDiskReserve());
         AppliedIndex applied = status.appliedIndex();
         if (applied != null) {
             proto.setAppliedIndex(AppliedIndexProto.newBuilder()
@@ -156,7 +157,8 @@ final class MembershipRpcCodec {
                 status.hasAppliedIndex() ? fromProto(status.getAppliedIndex()) : null,
                 fromProto(status.getSequencesList()),
                 fromProto(status.getCapabilities()),
-                status.hasConnections() ? OptionalLong.of(status.getConnections()) : OptionalLong.empty());
+                status.hasConnections() ? OptionalLong.of(status.getConnections()) : OptionalLong.empty(),
+                status.getBelowDiskReserve());
     }
 
     static List<SpareNodeStatus> fromProto(SpareList spares) {

@@ -11,6 +11,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
+import io.synap.replication.log.WalPosition;
 import io.synap.replication.tiering.FileRunStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -274,7 +275,9 @@ public final class Snapshotter implements AutoCloseable {
         runs.observeDisk(free, listed.isEmpty() ? 0 : listed.getFirst().bytes());
         return grown >= options.logBytes()
                 || freesDiskSpace(grown, free)
-                || (retryNanos == 0 && HistoryReclaimPolicy.isDue(runs, listed, nanos() - lastNanos, clock.millis()))
+                || (retryNanos == 0
+                        && HistoryReclaimPolicy.isDue(
+                                runs, listed, trimmableLogBytes(listed), nanos() - lastNanos, clock.millis()))
                 || (retryNanos > 0 && nanos() - lastNanos >= retryNanos)
                 || (options.intervalMillis() > 0
                         && log.appended() != appendedBefore
@@ -292,6 +295,17 @@ public final class Snapshotter implements AutoCloseable {
             return changed && nanos() - lastNanos >= FULL_PAUSE_NANOS;
         }
         return grown >= SMALL_LOG_BYTES && grown > free / 2 && lastBytes < free;
+    }
+
+    /** The size of the log that the listed snapshots keep; 0 if that is one segment. */
+    private long trimmableLogBytes(List<SnapshotInfo> listed) {
+        List<Long> segments = log.segmentsFrom(logStart(listed));
+        return segments.size() < 2 ? 0 : log.bytesAfter(new WalPosition(segments.getFirst(), 0));
+    }
+
+    /** If there is only one snapshot, the alternative is an empty state and the whole log. */
+    private static ShardSequenceVector logStart(List<SnapshotInfo> listed) {
+        return listed.size() < 2 ? ShardSequenceVector.ZERO : listed.getLast().sequences();
     }
 
     private long freeBytes() {
@@ -438,11 +452,7 @@ public final class Snapshotter implements AutoCloseable {
     /** Deletes snapshots that are not in the manifest, and log segments that no snapshot needs. */
     private void retire(StorageManifest now) throws IOException {
         SnapshotFiles.retire(files, directory, now);
-        // If there is only one snapshot, the alternative is an empty state and the whole log.
-        ShardSequenceVector needed = now.snapshots().size() < 2
-                ? ShardSequenceVector.ZERO
-                : now.snapshots().getLast().sequences();
-        int trimmed = log.trim(needed);
+        int trimmed = log.trim(logStart(now.snapshots()));
         LOG.debug("{} log segments deleted", trimmed);
     }
 

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores runs as files in a data directory. Thread-safe. Only the methods that declare an {@link IOException} block. Threads, memory and
+ * Stores runs as files in a data directory. Thread-safe. Only the methods that declare an {@link IOException} or say so block. Threads, memory and
  * the folder exist from the first use on.
  *
  * <p>A run is read from memory until its file is durable. Until then the log has its events, because no snapshot that names it is listed.
@@ -56,7 +56,6 @@ public final class FileRunStore implements RunStore, AutoCloseable {
     private final Queue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
     private volatile RunStoreOptions options;
     private volatile long snapshotBytes;
-    private volatile boolean reclaimRequested;
 
     private FileRunStore(RunFolder folder, RunStoreOptions options, boolean stepped, Clock clock) {
         this.folder = folder;
@@ -167,9 +166,9 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         return table.unwrittenBytes();
     }
 
-    /** Whether recovery may replay the next operation without waiting for the writer. */
-    public boolean hasCapacity() {
-        return unwrittenBytes() < UNWRITTEN_BYTES_MAX;
+    /** For how long runs have waited while none was written; 0 if none waits. */
+    public long stalledNanos() {
+        return table.stalledNanos();
     }
 
     /** The listener runs on any writer thread, also concurrently, after a file was written or deleted, or a write has failed. */
@@ -209,7 +208,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
 
     /** As {@link #awaitReplayCapacity}, but it never waits for a full disk: only a running server can delete data. */
     public void awaitRecoveryCapacity() throws IOException {
-        while (!hasCapacity() && !table.isFailing()) {
+        while (unwrittenBytes() >= UNWRITTEN_BYTES_MAX && !table.isFailing()) {
             var _ = awaitProgress();
         }
     }
@@ -262,19 +261,9 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         return table.test(run, StoredRun::isStored);
     }
 
-    /** Whether the run was added, and is not durable yet. */
-    public boolean isUnwritten(RunId run) {
-        return table.test(run, each -> each.unwritten);
-    }
-
-    /** All runs that are {@linkplain #isStored stored}, also those without a reference. */
-    public List<RunId> stored() {
-        return table.select(StoredRun::isStored);
-    }
-
-    /** The runs that the state refers to. */
-    public List<RunId> referenced() {
-        return table.select(run -> run.references > 0);
+    /** Reads the file of a referenced run, so that {@link #isStored} is current. It blocks. */
+    public void verify(RunId run) {
+        files.scan(run);
     }
 
     /** The runs that the newest snapshot, the log after it or the state can refer to. */
@@ -365,15 +354,12 @@ public final class FileRunStore implements RunStore, AutoCloseable {
     }
 
     private void awaitWritten(Predicate<StoredRun> wanted, BooleanSupplier stopped) throws IOException {
-        long progressNanos = System.nanoTime();
         for (StoredRun run : table.retry(wanted)) {
             while (!table.isFinished(run)) {
                 if (stopped.getAsBoolean()) {
                     throw new IOException("the server is closing");
                 }
-                if (awaitProgress()) {
-                    progressNanos = System.nanoTime();
-                } else if (!stepped && System.nanoTime() - progressNanos > STALL_NANOS_MAX) {
+                if (!awaitProgress() && !stepped && stalledNanos() > STALL_NANOS_MAX) {
                     throw new IOException("the disk of " + folder.path() + " does not respond");
                 }
             }
@@ -387,19 +373,6 @@ public final class FileRunStore implements RunStore, AutoCloseable {
     /** The bytes of the files whose deletion waits only for snapshots. */
     public long reclaimableBytes() {
         return table.reclaimableBytes();
-    }
-
-    /** Asks for the snapshots that delete the files released so far. */
-    public void reclaimSoon() {
-        reclaimRequested = true;
-    }
-
-    /** Whether released files should be deleted without delay. */
-    public boolean isReclaimUrgent() {
-        if (reclaimRequested && reclaimableBytes() == 0) {
-            reclaimRequested = false;
-        }
-        return reclaimRequested || !hasDiskSpace();
     }
 
     /** Reports the free space of the data directory, and the size of the newest snapshot. */

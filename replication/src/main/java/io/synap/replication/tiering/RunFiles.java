@@ -57,6 +57,14 @@ final class RunFiles {
             LOG.error("{} cannot be written, because {}", folder.path(run.id), lost.getMessage());
             table.abandon(run);
             onUnavailable.run();
+        } catch (IOException failed) {
+            // If the source is the cause, a repair can fetch the result instead.
+            try {
+                var _ = verify(source.id);
+            } catch (IOException ofSource) {
+                failed.addSuppressed(ofSource);
+            }
+            throw failed;
         }
     }
 
@@ -121,7 +129,10 @@ final class RunFiles {
             }
             return bytes;
         } catch (IOException e) {
-            readFailed(run, e);
+            // An interrupt closes the file, which is no damage.
+            if (!Thread.currentThread().isInterrupted()) {
+                readFailed(run, e);
+            }
             throw e;
         } finally {
             table.unpin(run);

@@ -99,6 +99,12 @@ public final class RunFolder {
         return hasName ? failure : new IOException(path(run) + ": " + failure.getMessage(), failure);
     }
 
+    /** For clients, who must not learn where the data directory is. */
+    IOException withRelativePath(RunId run, IOException failure) {
+        return new IOException(
+                String.valueOf(failure.getMessage()).replace(path(run).toString(), NAME + "/" + run), failure);
+    }
+
     FileStore files() {
         return files;
     }

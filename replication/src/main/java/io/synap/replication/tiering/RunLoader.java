@@ -242,8 +242,9 @@ final class RunLoader {
             }
         }
 
-        private void repairOrFail(StoredRun run, IOException failure) {
-            files.readFailed(run, failure);
+        private void repairOrFail(StoredRun run, IOException cause) {
+            files.readFailed(run, cause);
+            IOException failure = folder.withRelativePath(run.id, cause);
             Function<RunId, ? extends CompletionStage<?>> action = repair;
             if (action == null || !repaired.add(run.id)) {
                 fail(failure);

@@ -49,6 +49,7 @@ final class RunTable {
     // Written under the lock.
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final AtomicLong finishedWrites = new AtomicLong();
+    private volatile long progressNanos;
     private volatile boolean failing;
     private volatile boolean closed;
 
@@ -97,6 +98,9 @@ final class RunTable {
         run.unwritten = true;
         run.addedByReplay = true;
         run.releasedAt = begun;
+        if (unwritten.isEmpty()) {
+            progressNanos = System.nanoTime();
+        }
         unwritten.add(run);
         unwrittenBytes.addAndGet(length);
         settle(run);
@@ -241,6 +245,7 @@ final class RunTable {
     /** The run stays in memory, and is tried again after the others. */
     synchronized void writeFailed(StoredRun run, IOException failure) {
         writeErrors++;
+        progressNanos = System.nanoTime();
         if (run.unwritten) {
             run.writeFailure = failure;
             unwritten.addLast(run);
@@ -263,6 +268,7 @@ final class RunTable {
             run.writeFailure = null;
             unwrittenBytes.addAndGet(-run.length);
             finishedWrites.incrementAndGet();
+            progressNanos = System.nanoTime();
             failing = false;
             if (run.source != null) {
                 run.source.holds--;
@@ -392,6 +398,11 @@ final class RunTable {
         return unwrittenBytes.get();
     }
 
+    /** A failed write also counts as a response of the disk. */
+    long stalledNanos() {
+        return unwrittenBytes.get() == 0 ? 0 : System.nanoTime() - progressNanos;
+    }
+
     long finishedWrites() {
         return finishedWrites.get();
     }
@@ -440,7 +451,7 @@ final class RunTable {
         }
         boolean exists = run.hasFile || run.unwritten;
         setMember(released, run, exists && run.isReleased());
-        setMember(unreadable, run, run.references > 0 && !run.unwritten && !run.isStored());
+        setMember(unreadable, run, run.references > 0 && run.isUnreadable());
         if (!exists && run.isReleased() && !run.isHeld()) {
             runs.remove(run.id, run);
         }

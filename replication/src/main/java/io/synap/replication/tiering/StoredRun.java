@@ -56,6 +56,11 @@ final class StoredRun {
         return hasFile && !damaged;
     }
 
+    /** Whether neither memory nor an intact file has its content. Until a rewrite is durable, that depends on its source. */
+    boolean isUnreadable() {
+        return unwritten ? source != null && source.isUnreadable() : !isStored();
+    }
+
     boolean isReleased() {
         return references == 0 && reservations == 0;
     }

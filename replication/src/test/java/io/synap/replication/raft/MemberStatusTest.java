@@ -31,7 +31,8 @@ final class MemberStatusTest {
                 hasPlace ? new AppliedIndex(7, 8, 9, 10, ShardSequenceVector.ZERO) : null,
                 ShardSequenceVector.ZERO,
                 capabilities,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
         String text = LegacyRpcCodec.printResponse(MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(memberStatus))
                 .build());

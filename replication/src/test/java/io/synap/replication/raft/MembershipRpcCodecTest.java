@@ -176,7 +176,8 @@ final class MembershipRpcCodecTest {
                 applied,
                 ShardSequenceVector.parse(SEQUENCES),
                 CAPABILITIES,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
         return MemberResponse.newBuilder()
                 .setStatus(MembershipRpcCodec.toProto(status))
                 .build();

@@ -234,7 +234,8 @@ final class SimulatedMember {
                 appliedIndex,
                 log.sequences(),
                 new MemberCapabilities("1", 1, 1, Map.of()),
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
     }
 
     /** An entry as Ratis gives it to a member. */

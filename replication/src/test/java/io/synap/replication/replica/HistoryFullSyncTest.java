@@ -57,6 +57,10 @@ class HistoryFullSyncTest {
         return pair.replica.persistence().runs();
     }
 
+    private List<RunId> received() {
+        return HistoryWorkload.stored(pair.replica.persistence(), pair.replicaFiles);
+    }
+
     /** Adds runs to the primary, and writes their files. */
     private List<RunId> seal(int count) {
         List<RunId> runs = new ArrayList<>();
@@ -115,7 +119,7 @@ class HistoryFullSyncTest {
 
         for (int copied = 1; copied < runs.size() - 1; copied++) {
             int wanted = copied;
-            pair.runUntil(() -> target().stored().size() >= wanted);
+            pair.runUntil(() -> received().size() >= wanted);
             write(30);
             reclaim(pair.primary);
         }
@@ -129,7 +133,7 @@ class HistoryFullSyncTest {
     void filesThatAreSealedMeanwhilePrecedeTheSnapshotToo() {
         List<RunId> runs = seal(6);
         pair.rate = 1 << 20;
-        pair.runUntil(() -> !target().stored().isEmpty());
+        pair.runUntil(() -> !received().isEmpty());
         PrimaryStatus status = pair.follower.status();
         assertThat(status.stage()).isEqualTo(PrimaryStatus.Stage.COPYING);
         assertThat(status.copyBytes()).isEqualTo(6 * source().fileBytes(runs.getFirst()));
@@ -137,7 +141,7 @@ class HistoryFullSyncTest {
         runs.addAll(seal(2));
         pair.runUntil(() -> pair.copies == 1);
 
-        assertThat(target().stored()).containsExactlyInAnyOrderElementsOf(runs);
+        assertThat(received()).containsExactlyInAnyOrderElementsOf(runs);
     }
 
     @Test
@@ -146,24 +150,25 @@ class HistoryFullSyncTest {
         RunId late = sealJustBeforeTheSnapshot();
         pair.rate = 1 << 20;
         pair.runUntil(() -> pair.copies == 1);
-        assertThat(target().stored()).isEmpty();
+        assertThat(received()).isEmpty();
 
         source().release(late);
         reclaim(pair.primary);
 
         pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
-        assertThat(target().stored()).containsExactly(late);
-        pair.runUntil(() -> source().stored().isEmpty());
+        assertThat(received()).containsExactly(late);
+        pair.runUntil(() -> HistoryWorkload.stored(pair.primary.persistence(), pair.primaryFiles)
+                .isEmpty());
     }
 
     @Test
     void aTransferResumesAfterACutAndARestart() throws IOException {
         List<RunId> runs = seal(10);
         pair.rate = 1 << 20;
-        pair.runUntil(() -> target().stored().size() >= 3);
+        pair.runUntil(() -> received().size() >= 3);
         pair.cut();
         reclaim(pair.replica);
-        pair.runUntil(() -> target().stored().size() >= 7);
+        pair.runUntil(() -> received().size() >= 7);
 
         pair.cut();
         pair.follower.close();
@@ -181,19 +186,19 @@ class HistoryFullSyncTest {
         RunId earlier = add(target());
         pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
         reclaim(pair.replica);
-        assertThat(target().stored()).as("until it has caught up").containsExactly(earlier);
+        assertThat(received()).as("until it has caught up").containsExactly(earlier);
 
         pair.runUntil(() -> pair.shown);
         reclaim(pair.replica);
 
-        assertThat(target().stored()).isEmpty();
+        assertThat(received()).isEmpty();
     }
 
     @Test
     void filesThatThePrimaryHasLostOrDeletedDoNotPreventTheFullSync() throws IOException {
         List<RunId> runs = seal(9);
         pair.rate = 1 << 20;
-        pair.runUntil(() -> !target().stored().isEmpty());
+        pair.runUntil(() -> !received().isEmpty());
 
         pair.primaryFiles.delete(source().path(runs.removeLast()));
         pair.primaryFiles.flip(source().path(runs.removeLast()), 8L * RUN_BYTES / 2);
@@ -201,7 +206,7 @@ class HistoryFullSyncTest {
         reclaim(pair.primary);
 
         awaitCopyWith(runs);
-        assertThat(target().stored()).hasSameSizeAs(runs);
+        assertThat(received()).hasSameSizeAs(runs);
         assertThat(source().unavailable()).hasSize(2);
         assertThat(pair.replicas.failedFullSyncs()).isZero();
     }
@@ -246,7 +251,7 @@ class HistoryFullSyncTest {
             pair.reopenReplicaAfterPowerCut();
 
             if (pair.replica.state().sequence(1) > 0) {
-                assertThat(target().stored()).as("after %d writes", writes).containsAll(runs);
+                assertThat(received()).as("after %d writes", writes).containsAll(runs);
             }
             awaitCopyWith(runs);
         }
@@ -287,10 +292,10 @@ class HistoryFullSyncTest {
         RunId unknown = RunId.random(pair.random);
 
         assertThatThrownBy(() -> fetch("another", runs)).hasMessageContaining("the secret differs");
-        assertThat(target().stored()).isEmpty();
+        assertThat(received()).isEmpty();
 
         fetch(pair.secret, List.of(unknown, runs.getFirst()));
-        assertThat(target().stored()).isEqualTo(runs);
+        assertThat(received()).containsExactlyInAnyOrderElementsOf(runs);
         assertThat(pair.replicas.status()).as("it is no replica").isEmpty();
     }
 

@@ -11,7 +11,12 @@ import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.tiering.RunId;
+import io.synap.replication.NodePersistence;
+import io.synap.replication.files.FileStore;
 import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.RunFolder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -99,14 +104,24 @@ final class HistoryWorkload {
                 }
                 assertThat(taken).isCompleted();
             }
-            assertThat(store.stored())
+            assertThat(stored(each.persistence(), each.files))
                     .as("the history files of %s", each.name)
                     .containsExactlyInAnyOrderElementsOf(first.engine().runs().keySet());
-            for (RunId run : store.stored()) {
+            for (RunId run : stored(each.persistence(), each.files)) {
                 assertThat(Arrays.equals(each.files.content(store.path(run)), first.files.content(store.path(run))))
                         .as("%s of %s", run, each.name)
                         .isTrue();
             }
+        }
+    }
+
+    /** The runs with an intact file. */
+    static List<RunId> stored(NodePersistence data, FileStore files) {
+        try {
+            return new RunFolder(files, data.directory())
+                    .list().stream().filter(data.runs()::isStored).toList();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
         }
     }
 }

@@ -117,11 +117,11 @@ class FileRunStoreTest {
             files.fillUpFor(_ -> true);
             store.awaitRecoveryCapacity();
             assertThat(woken).isTrue();
-            assertThat(store.hasCapacity()).isFalse();
+            assertThat(store.unwrittenBytes()).isEqualTo(length);
 
             files.fillUpFor(_ -> false);
             var _ = store.step();
-            assertThat(store.hasCapacity()).isTrue();
+            assertThat(store.unwrittenBytes()).isZero();
         }
     }
 

@@ -70,7 +70,9 @@ class HistoryDamageTest {
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
             assertThat(node.runs.unavailable()).containsExactly(run);
-            assertThatThrownBy(node::ids).hasCauseInstanceOf(IOException.class).hasMessageContaining(file.toString());
+            assertThatThrownBy(node::ids)
+                    .hasCauseInstanceOf(IOException.class)
+                    .hasMessageContaining(": history/" + run);
             assertThatThrownBy(() -> node.runs.send(run)).hasMessageContaining(file.toString());
             node.snapshot();
 

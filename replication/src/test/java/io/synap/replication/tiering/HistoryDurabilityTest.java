@@ -70,8 +70,8 @@ class HistoryDurabilityTest {
             unwritten = node.appendRun();
         }
         try (HistoryNode node = new HistoryNode(files, 2)) {
-            assertThat(node.runs.isUnwritten(written)).isFalse();
-            assertThat(node.runs.isUnwritten(unwritten)).isTrue();
+            assertThat(node.runs.isStored(written)).isTrue();
+            assertThat(node.runs.isStored(unwritten)).isFalse();
             node.settle();
             assertThat(folder.list()).containsExactlyInAnyOrder(written, unwritten);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
@@ -152,7 +152,7 @@ class HistoryDurabilityTest {
             node.runs.unreserve(reserved);
             node.settle();
             assertThat(folder.list()).containsExactly(reserved);
-            node.runs.reclaimSoon();
+            node.runs.change(new RunStoreOptions(0, Long.MAX_VALUE));
             node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
             assertThat(folder.list()).isEmpty();
             assertThat(node.runs.stats().diskBytes()).isZero();

@@ -20,7 +20,11 @@ public record HistoryConfig(
                         + " 64 MB to 1 GB.")
         OptionalLong diskReserveBytes,
 
-        @Setting(value = "10000", range = "1..600000", live = true, about = "How long a read waits for the disk.")
+        @Setting(
+                value = "10000",
+                range = "1..600000",
+                live = true,
+                about = "How long a read waits for the disk, and a write for one that hangs.")
         int readTimeoutMillis) {
 
     /** @param memoryBytes the value of {@code memory.max} */

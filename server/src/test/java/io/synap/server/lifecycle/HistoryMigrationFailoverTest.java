@@ -47,8 +47,8 @@ class HistoryMigrationFailoverTest {
         assertThat(request("PUT", "/streams/orders", "{'retention':{'memory_bytes':1}}"))
                 .startsWith("20");
         MigrationProbe sealed = new MigrationProbe(source.server());
-        Eventually.until(() -> !sealed.store().stored().isEmpty());
-        files = sealed.store().stored();
+        Eventually.until(() -> !sealed.stored().isEmpty());
+        files = sealed.stored();
     }
 
     @AfterEach
@@ -67,8 +67,7 @@ class HistoryMigrationFailoverTest {
         probe(leader)
                 .beforePiece(() -> lacksFiles.compareAndSet(
                         false,
-                        followers.stream()
-                                .anyMatch(each -> !each.store().stored().containsAll(files))));
+                        followers.stream().anyMatch(each -> !each.stored().containsAll(files))));
 
         assertThat(move()).startsWith("200");
         target.stop(leader);
@@ -116,7 +115,7 @@ class HistoryMigrationFailoverTest {
         assertReads();
         target.start(down);
         assertThat(move()).startsWith("200");
-        assertThat(probe(down).store().stored()).containsAll(files);
+        assertThat(probe(down).stored()).containsAll(files);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
 import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -53,6 +54,10 @@ class ReplicaHistoryTest {
         return Objects.requireNonNull(server.server().storage().node().history().store());
     }
 
+    private static void reclaimUrgently(InProcessServerFixture server) {
+        store(server).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+    }
+
     private static InProcessServerFixture replicaOf(InProcessServerFixture source, Path data) throws IOException {
         InProcessServerFixture replica = new InProcessServerFixture(data, "replication.follow=" + source.address());
         replica.awaitCopyOf(source);
@@ -63,7 +68,7 @@ class ReplicaHistoryTest {
         DataNode node = primary.server().storage().node();
         int shard = HashSlots.shardOf("room".getBytes(StandardCharsets.UTF_8));
         ShardAccessor access = node.newAccess();
-        Eventually.until(() -> node.history().sealer().reseal(shard, Long.MAX_VALUE, access));
+        Eventually.until(() -> node.history().sealer().reseal(shard, Long.MAX_VALUE, store(primary)::isStored, access));
         access.endBatch();
     }
 
@@ -99,7 +104,7 @@ class ReplicaHistoryTest {
             replica.awaitCopyOf(primary);
             room.assertServedBy(replica::redis);
             Eventually.until(() -> store(replica).reclaimableBytes() > 0);
-            store(replica).reclaimSoon();
+            reclaimUrgently(replica);
             var _ = awaitSameFiles(3, primaryData, replicaData);
         }
     }
@@ -144,10 +149,8 @@ class ReplicaHistoryTest {
         // A restart ends the hold on the log.
         primary.close();
         primary = new InProcessServerFixture(primaryData);
-        Eventually.until(() -> {
-            store(primary).reclaimSoon();
-            return !SealedRoom.files(primaryData).containsAll(expired);
-        });
+        reclaimUrgently(primary);
+        Eventually.until(() -> !SealedRoom.files(primaryData).containsAll(expired));
 
         try (var replica = replicaOf(primary, replicaData)) {
             room.assertServedBy(replica::redis);

@@ -45,12 +45,12 @@ class SealingFailoverTest {
             }
             assertThat(primary.redis("SCONFIGURE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
             replica.awaitCopyOf(primary);
-            assertThat(store(TestServer.node(replica.server())).referenced()).isEmpty();
+            assertThat(TestServer.node(replica.server()).engine().runs()).isEmpty();
 
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
 
             Eventually.until(
-                    () -> !store(TestServer.node(replica.server())).stored().isEmpty());
+                    () -> store(TestServer.node(replica.server())).stats().files() > 0);
             assertThat(replica.redis("XRANGE", "r", "1", "1")).isEqualTo(List.of(List.of("1-0", List.of("v", LARGE))));
         }
     }
@@ -73,9 +73,10 @@ class SealingFailoverTest {
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());
+            store(cluster.node(first)).change(RunStoreOptions.defaults());
 
             for (String member : InProcessCluster.VOTERS) {
-                Eventually.until(() -> !store(cluster.node(member)).stored().isEmpty());
+                Eventually.until(() -> store(cluster.node(member)).stats().files() > 0);
             }
         }
     }

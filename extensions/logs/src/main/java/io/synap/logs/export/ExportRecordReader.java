@@ -15,6 +15,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EpochSequenceNumbers;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -87,15 +88,18 @@ final class ExportRecordReader {
      */
     <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier goesOn) throws E {
         RoomInfo room;
+        long first;
         EventPage<byte[]> page;
-        // What the retention removes between these two calls is no loss: the export starts after that.
+        // What the retention removes between these calls is no loss: the export starts after that.
         int starts = 0;
         do {
             room = rooms.records().info();
-            page = page(room.firstOffset());
+            first = query.firstOffset(rooms, room);
+            page = page(first);
         } while (++starts < STARTS_MAX
                 && room.length() > 0
-                && (page.events().isEmpty() || page.events().getFirst().offset() != room.firstOffset()));
+                && first < room.nextOffset()
+                && (page.events().isEmpty() || page.events().getFirst().offset() != first));
         // Offsets jump after a crash, so only the number of events tells whether one is missing.
         long events = 0;
         long count = 0;
@@ -107,7 +111,7 @@ final class ExportRecordReader {
                 }
             }
             if (!page.more() || page.nextOffset().orElseThrow() >= room.nextOffset()) {
-                if (events != room.length() || rooms.records().info().epoch() != room.epoch()) {
+                if (!isComplete(room, first, events)) {
                     throw removed();
                 }
                 return count;
@@ -115,6 +119,24 @@ final class ExportRecordReader {
             page = page(page.nextOffset().orElseThrow());
         }
         return -1;
+    }
+
+    /** Whether these are all events that the room had from an offset on. */
+    private boolean isComplete(RoomInfo before, long first, long events) {
+        RoomInfo after = rooms.records().info();
+        if (after.epoch() != before.epoch()) {
+            return false;
+        } else if (first <= before.firstOffset()) {
+            return events == before.length();
+        }
+        // It is not known how many earlier purges were after the offset.
+        return events == EpochSequenceNumbers.count(first, before.nextOffset())
+                || (after.length() > 0 && after.firstOffset() <= first && purged(after) == purged(before));
+    }
+
+    /** The number of removed events after the first one. */
+    private static long purged(RoomInfo room) {
+        return EpochSequenceNumbers.count(room.firstOffset(), room.nextOffset()) - room.length();
     }
 
     static SynapException removed() {

@@ -276,7 +276,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 appliedIndex,
                 log.sequences(),
                 dependencies.capabilities().get(),
-                OptionalLong.of(dependencies.connections().getAsLong()));
+                OptionalLong.of(dependencies.connections().getAsLong()),
+                node.history().isBelowReserve());
     }
 
     @Override

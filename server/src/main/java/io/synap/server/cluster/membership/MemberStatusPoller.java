@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the status of the other members. Thread-safe. It follows the leader's clock for a failover, warns if the limits
- * differ, and tracks which members are up. The leader raises the feature level when all support a higher one.
+ * differ, and tracks which members are up and have disk space. The leader raises the feature level when all support a higher one.
  */
 final class MemberStatusPoller implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStatusPoller.class);
@@ -88,7 +88,10 @@ final class MemberStatusPoller implements AutoCloseable {
         try {
             for (long seconds = 0; !closing.await(MISSING_SECONDS, TimeUnit.SECONDS); seconds += MISSING_SECONDS) {
                 List<ClusterMember> others = group.others(leadership.self());
-                if (seconds % INTERVAL_SECONDS == 0 || leadership.servers().size() <= others.size()) {
+                if (seconds % INTERVAL_SECONDS == 0
+                        || leadership.servers().size() <= others.size()
+                        || (node.role() == ReplicationRole.PRIMARY
+                                && node.history().isUsed())) {
                     leadership.running(running(others));
                 }
             }
@@ -99,9 +102,11 @@ final class MemberStatusPoller implements AutoCloseable {
 
     private Map<String, LeaderTracker.Server> running(List<ClusterMember> others) {
         Map<String, LeaderTracker.Server> running = new HashMap<>();
+        String full = "";
         for (ClusterMember each : others) {
             try {
                 MemberStatus response = capabilitiesCache.fetchStatus(each.name());
+                full = response.isBelowDiskReserve() ? each.name() : full;
                 running.put(
                         each.name(),
                         new LeaderTracker.Server(each.name(), each.host(), response.clients(), response.token()));
@@ -109,6 +114,7 @@ final class MemberStatusPoller implements AutoCloseable {
                 LOG.debug("{} does not answer", each.name(), awayOrRemoved);
             }
         }
+        node.history().setFullMember(full);
         return running;
     }
 

@@ -33,8 +33,9 @@ final class RunRepair {
      * The failed attempts for one run.
      *
      * @param lost whether at least one source has answered the last one, and each that runs has said that it lacks the file
+     * @param lostEverywhere whether each source has said that
      */
-    private record Failures(int count, long lastNanos, boolean lost) {}
+    private record Failures(int count, long lastNanos, boolean lost, boolean lostEverywhere) {}
 
     /** A read that waits, and the attempts that are left for it. */
     private static final class WaitingRead {
@@ -49,7 +50,7 @@ final class RunRepair {
      * @param answered those that have sent each file that they have
      * @param problems why each source has not sent all files
      */
-    private record Attempt(int located, int answered, String problems) {
+    private record Attempt(int sources, int located, int answered, String problems) {
         boolean isConclusive() {
             return answered > 0 && answered == located;
         }
@@ -84,6 +85,7 @@ final class RunRepair {
         this.fetcher = new RunFetcher(target, new SecureRandom(), System::nanoTime);
         store.useRepair(this::repairForRead);
         store.onUnavailable(thread::wake);
+        parts.node().history().setLossCheck(this::isLostEverywhere);
     }
 
     /** Reads that need a repair wait for this. */
@@ -104,6 +106,12 @@ final class RunRepair {
     /** Whether this server has each file that a running source has. */
     boolean hasAllObtainable() {
         return store.unavailable().stream().map(failures::get).allMatch(each -> each != null && each.lost());
+    }
+
+    private boolean isLostEverywhere(RunId run) {
+        RunSources from = sources;
+        Failures last = failures.get(run);
+        return from != null && (from.names().isEmpty() || (last != null && last.lostEverywhere()));
     }
 
     long repairedFiles() {
@@ -171,7 +179,7 @@ final class RunRepair {
             }
             lacking.removeIf(run -> noteIfRepaired(run, name));
         }
-        return new Attempt(located, answered, String.join("; ", problems));
+        return new Attempt(names.size(), located, answered, String.join("; ", problems));
     }
 
     private void fetch(RunSources.Endpoint endpoint, List<RunId> runs) throws IOException {
@@ -222,7 +230,10 @@ final class RunRepair {
         }
         Failures before = failures.get(run);
         int count = before == null ? 1 : before.count() + 1;
-        failures.put(run, new Failures(count, System.nanoTime(), attempt.isConclusive()));
+        failures.put(
+                run,
+                new Failures(
+                        count, System.nanoTime(), attempt.isConclusive(), attempt.answered() == attempt.sources()));
         if (read != null && (attempt.isConclusive() || --read.attemptsLeft == 0)) {
             failRead(run, attempt.problems());
         }

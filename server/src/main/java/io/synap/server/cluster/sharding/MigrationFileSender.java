@@ -35,6 +35,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>While the shard is served, every voter must store the files, or the attempt fails. When it is leaving, requests wait, so a majority
  * is enough; the others fetch the files from it.
+ *
+ * <p>A file that no voter of this group has is left out. A damaged one is not, because its other blocks are readable.
  */
 final class MigrationFileSender {
 
@@ -180,8 +182,18 @@ final class MigrationFileSender {
     }
 
     private void send(ShardLeaderClient voter, RunId run) throws IOException {
-        byte[] buffer = new byte[ShardMigrationCommitter.CHUNK_BYTES_MAX];
-        try (OutgoingRun file = store().send(run)) {
+        OutgoingRun file;
+        try {
+            file = store().send(run);
+        } catch (IOException unreadable) {
+            if (!node.history().isLost(run)) {
+                throw unreadable;
+            }
+            LOG.warn("shard {} migrates without a lost file: {}", shard.index(), unreadable.getMessage());
+            return;
+        }
+        try (file) {
+            byte[] buffer = new byte[ShardMigrationCommitter.CHUNK_BYTES_MAX];
             for (long sent = 0; sent < file.size(); ) {
                 long position = sent;
                 int length = file.read(position, buffer, 0, buffer.length);

@@ -106,7 +106,7 @@ public final class HistoryReader {
             return;
         }
         var _ = translated(shard, () -> {
-            shard.streams().history().stage(operation, access.now(), false);
+            shard.streams().history().stage(operation, access.now());
             return 0;
         });
     }
@@ -155,7 +155,7 @@ public final class HistoryReader {
                 access.shard(DataNode.shardIndex(operation)).streams().history();
         history.refuseFields(true);
         try {
-            history.stage(operation, access.now(), false);
+            history.stage(operation, access.now());
         } catch (RunCacheMissException needed) {
             planned.addAll(needed.ranges());
         } finally {

@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.stream.ShardHistory;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
@@ -15,9 +16,11 @@ import io.synap.server.core.limit.LimitHitCounter;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,9 @@ public final class NodeHistory {
     private static final int LAG_SHARE_OF_MEMORY = 16;
     private static final long CREDIT_BYTES_MAX = 4L << 20;
 
+    /** A disk that works can take so long for a file, whatever the timeout of reads is. */
+    private static final long STALL_MILLIS_MIN = 1000;
+
     private final DataNode node;
     private final RoomSealer sealer;
     private final LongAdder waits = new LongAdder();
@@ -44,6 +50,13 @@ public final class NodeHistory {
     /** Completes when a run is sealed or written. */
     private final AtomicReference<CompletableFuture<Void>> progress = new AtomicReference<>(new CompletableFuture<>());
 
+    /** Bit i is set if shard i may have events to seal. */
+    private final AtomicLong sealableShards = new AtomicLong();
+
+    /** A member of the cluster whose disk is below its reserve; empty if there is none. */
+    private volatile String fullMember = "";
+
+    private volatile Predicate<RunId> isLost = _ -> false;
     private volatile @Nullable FileRunStore store;
     private volatile long readTimeoutMillis;
 
@@ -56,6 +69,45 @@ public final class NodeHistory {
     public void use(FileRunStore files) {
         store = files;
         files.onWritten(this::signalProgress);
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard shard = node.shard(index);
+            ShardHistory rooms = shard.streams().history();
+            long bit = 1L << index;
+            shard.lock();
+            try {
+                rooms.onSealableChange(
+                        () -> sealableShards.updateAndGet(bits -> rooms.hasSealable() ? bits | bit : bits & ~bit));
+            } finally {
+                shard.unlock();
+            }
+        }
+    }
+
+    /** Sets the test whether every other server has said that it has no intact file of a run. */
+    public void setLossCheck(Predicate<RunId> check) {
+        isLost = check;
+    }
+
+    /** Whether a run has no file here, and no other server can supply one. */
+    public boolean isLost(RunId run) {
+        return Objects.requireNonNull(store).fileBytes(run) == 0 && isLost.test(run);
+    }
+
+    /** Whether the disk of this server is below its reserve. */
+    public boolean isBelowReserve() {
+        FileRunStore files = store;
+        return files != null && files.spareDiskBytes() <= 0;
+    }
+
+    /** Each member writes every run, so history stops growing while one is below its reserve. Empty if none is. */
+    public void setFullMember(String name) {
+        fullMember = name;
+    }
+
+    /** Whether history may grow. */
+    public boolean hasDiskSpace() {
+        FileRunStore files = store;
+        return files != null && files.hasDiskSpace() && fullMember.isEmpty();
     }
 
     /** Null without persistence. */
@@ -63,7 +115,7 @@ public final class NodeHistory {
         return store;
     }
 
-    /** Sets how long a read waits for sealed events. */
+    /** Sets how long a read waits for sealed events, and a write for a disk that does not respond. */
     public void readTimeout(long millis) {
         readTimeoutMillis = millis;
     }
@@ -132,12 +184,13 @@ public final class NodeHistory {
     /** Whether another run may be queued for the disk. */
     public boolean canSeal() {
         FileRunStore files = store;
-        return files != null && files.unwrittenBytes() < lagBytesMax() && files.hasDiskSpace();
+        return files != null && files.unwrittenBytes() < lagBytesMax() && hasDiskSpace();
     }
 
-    boolean isStored(RunId run) {
-        FileRunStore files = store;
-        return files != null && files.isStored(run);
+    /** Whether sealing has stopped, because the disk does not respond. */
+    private boolean isStalled(FileRunStore files) {
+        return files.unwrittenBytes() >= lagBytesMax()
+                && files.stalledNanos() > TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
     }
 
     private long lagBytesMax() {
@@ -148,12 +201,12 @@ public final class NodeHistory {
     /** Whether sealing can free memory, at once or after a wait for the disk. */
     boolean canFreeMemory() {
         FileRunStore files = store;
-        if (files == null || !files.hasDiskSpace()) {
+        long shards = sealableShards.get();
+        if (shards == 0 || files == null || !hasDiskSpace() || isStalled(files)) {
             return false;
         }
-        for (int index = 0; index < HashSlots.SHARDS; index++) {
-            if (node.shard(index).isServed()
-                    && node.shard(index).streams().history().hasSealable()) {
+        for (; shards != 0; shards &= shards - 1) {
+            if (node.shard(Long.numberOfTrailingZeros(shards)).isServed()) {
                 return true;
             }
         }
@@ -163,7 +216,8 @@ public final class NodeHistory {
     /**
      * Admits an operation if it is an append to a room with history. Other operations pass.
      *
-     * @throws SynapException DISK_FULL below the reserve; {@link ShardBusyException} while the room lags behind
+     * @throws SynapException DISK_FULL below the reserve; HISTORY_UNAVAILABLE if the disk hangs;
+     *     {@link ShardBusyException} while the room lags behind
      */
     void admit(long operation, ShardAccessor access) {
         FileRunStore files = store;
@@ -171,8 +225,9 @@ public final class NodeHistory {
             return;
         }
         Shard shard = node.shardOf(operation);
-        boolean isDiskFull = !files.hasDiskSpace();
-        if ((!isDiskFull && !shard.streams().history().isSealDue()) || access.transaction.hasWritten()) {
+        boolean isDiskFull = !hasDiskSpace();
+        boolean isStalled = isStalled(files);
+        if ((!isDiskFull && !isStalled && !shard.streams().history().isSealDue()) || access.transaction.hasWritten()) {
             return;
         }
         CompletableFuture<Void> next = progress.get();
@@ -189,10 +244,19 @@ public final class NodeHistory {
             shard.unlock();
         }
         if (isDiskFull) {
+            String member = fullMember;
             throw LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,
-                    "the disk is below persistence.history.disk_reserve_bytes, or cannot be written; trim"
-                            + " rooms with history, or free space"));
+                    "the disk" + (member.isEmpty() ? "" : " of the member " + member)
+                            + " is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms"
+                            + " with history, or free space"));
+        }
+        // Clients repeat a command after this error.
+        if (isStalled && !access.hasChanged()) {
+            throw new SynapException(
+                    ErrorCode.HISTORY_UNAVAILABLE,
+                    "the disk has not written sealed events within persistence.history.read_timeout_millis; retry"
+                            + " later");
         }
         // A script would wait with its shard locked, in which nothing is sealed.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
@@ -232,8 +296,16 @@ public final class NodeHistory {
         return freed > 0;
     }
 
-    private ShardBusyException busy(CompletableFuture<?> until) {
+    private ShardBusyException busy(CompletableFuture<Void> until) {
         waits.increment();
+        // Without progress the writes are repeated too, so that they notice a disk that hangs.
+        var _ = CompletableFuture.runAsync(
+                () -> {
+                    if (progress.compareAndSet(until, new CompletableFuture<>())) {
+                        until.complete(null);
+                    }
+                },
+                CompletableFuture.delayedExecutor(STALL_MILLIS_MIN, TimeUnit.MILLISECONDS));
         return new ShardBusyException(until, "the disk cannot keep up with sealing events; retry later");
     }
 

@@ -15,6 +15,7 @@ import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -92,13 +93,16 @@ public final class RoomSealer {
         return sealed;
     }
 
-    /** Erases from one run the events that were removed before a time of the state; returns whether there was such a run. */
-    public boolean reseal(int index, long removedBefore, ShardAccessor access) {
+    /**
+     * Erases from one run the events that were removed before a time of the state; returns whether there was such a run.
+     *
+     * @param isIntact selects the runs that may get another name; it is called under the shard's lock
+     */
+    public boolean reseal(int index, long removedBefore, Predicate<RunId> isIntact, ShardAccessor access) {
         ToLongFunction<Shard> first = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                // A damaged file must stay under its name until it is repaired.
-                StreamOperation next = rooms.nextReseal(room, removedBefore, history::isStored, RunId.random(names));
+                StreamOperation next = rooms.nextReseal(room, removedBefore, isIntact, RunId.random(names));
                 if (execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;

@@ -214,7 +214,7 @@ final class WriteAdmissionControl {
     private void freeMemory(
             long need, long overdraft, boolean ofKeys, long spared, int sparedLength, ShardAccessor access) {
         refreshUnlessDiskFull();
-        if (node.history().isUsed()) {
+        if (node.history().canFreeMemory()) {
             sealFor(need, overdraft, ofKeys, access);
         }
         if (access.isInTransaction() && overcommits(need, ofKeys, access.transaction)) {

@@ -29,7 +29,7 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
                 families,
                 "history_disk_full",
                 "1 while appends to rooms with history are refused because of the disk reserve, otherwise 0.",
-                isDiskFull(store) ? 1 : 0);
+                isDiskFull() ? 1 : 0);
         families.counter("history_seals_total", "Runs that this server has sealed or resealed.", points -> {
             points.add(history.sealer().seals(), "operation", "seal");
             points.add(history.sealer().reseals(), "operation", "reseal");
@@ -58,12 +58,12 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
             lines.put("sealed_unwritten_bytes", stats.unwrittenBytes());
             lines.put("sealed_cache_bytes", stats.cacheBytes());
             lines.put("sealed_unavailable_files", stats.unavailableFiles());
-            lines.put("sealed_disk_full", isDiskFull(store) ? 1 : 0);
+            lines.put("sealed_disk_full", isDiskFull() ? 1 : 0);
         }
     }
 
-    private boolean isDiskFull(FileRunStore store) {
-        return !store.hasDiskSpace() && node.history().isUsed();
+    private boolean isDiskFull() {
+        return !node.history().hasDiskSpace() && node.history().isUsed();
     }
 
     private long outlineBytes() {

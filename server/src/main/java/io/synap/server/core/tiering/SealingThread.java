@@ -35,6 +35,7 @@ public final class SealingThread implements AutoCloseable {
     private final DataNode node;
     private final FileRunStore store;
     private final RoomSealer sealer;
+    private final ResealSourceVerifier sources;
     private final long resealDelayMillis;
     private final Semaphore signal = new Semaphore(0);
     private final Thread thread;
@@ -55,6 +56,7 @@ public final class SealingThread implements AutoCloseable {
         this.store = store;
         this.resealDelayMillis = resealDelayMillis;
         this.sealer = node.history().sealer();
+        this.sources = new ResealSourceVerifier(store, this::wake);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
             shard.lock();
@@ -118,10 +120,12 @@ public final class SealingThread implements AutoCloseable {
                     }
                     access.ensureServing();
                     done |= (history.isSealDue() && sealer.sealDue(next, access))
-                            || (reseals && sealer.reseal(next, access.now() - resealDelayMillis, access));
+                            || (reseals
+                                    && sealer.reseal(
+                                            next, access.now() - resealDelayMillis, sources::isIntact, access));
                 }
             }
-            if (reseals && !done) {
+            if (reseals && !done && !sources.isPending()) {
                 resealAt = access.now() + RESEAL_CHECK_MILLIS;
             }
         } catch (SynapException notNow) {

@@ -132,12 +132,12 @@ class HistoryMigrationTest {
             throw MigrationProbe.refusal();
         });
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
-        List<RunId> files = probe(2).store().stored();
+        List<RunId> files = probe(2).stored();
         for (int round = 0; round < 2; round++) {
             restart(2);
             probe(2).snapshotTwice();
             assertThat(probe(2).store().reclaimableBytes()).isZero();
-            assertThat(probe(2).store().stored()).isNotEmpty().hasSameElementsAs(files);
+            assertThat(probe(2).stored()).isNotEmpty().hasSameElementsAs(files);
         }
         AtomicInteger chunks = new AtomicInteger();
         probe(2).beforeFileChunk(chunks::incrementAndGet);
@@ -153,7 +153,7 @@ class HistoryMigrationTest {
     void abortedMoveLeavesNoFiles() {
         createWithFiles(ROOM, 3);
         probe(2).beforeFileChunk(() -> {
-            if (probe(2).store().stored().size() == 1
+            if (probe(2).stored().size() == 1
                     && MigrationProbe.files(folder.resolve("group2")).size() == 2) {
                 throw MigrationProbe.refusal();
             }
@@ -283,9 +283,9 @@ class HistoryMigrationTest {
             assertThat(groups.call(1, "XADD", room, number + "-1", "data", value(number)))
                     .isEqualTo(number + "-1");
         }
-        int before = probe(1).store().referenced().size();
+        int before = groups.node(1).engine().runs().size();
         assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
-        Eventually.until(() -> probe(1).store().referenced().size() > before
+        Eventually.until(() -> groups.node(1).engine().runs().size() > before
                 && probe(1).store().unwrittenBytes() == 0);
     }
 

@@ -1,11 +1,13 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.tiering.FileRunStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.lifecycle.TestServer;
+import io.synap.server.process.SealedRoom;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -70,6 +72,14 @@ public record MigrationProbe(SynapServer server) {
 
     public FileRunStore store() {
         return Objects.requireNonNull(TestServer.node(server).history().store());
+    }
+
+    /** The runs with an intact file. */
+    public List<RunId> stored() {
+        return SealedRoom.files(TestServer.persistence(server).directory()).stream()
+                .map(RunId::parse)
+                .filter(store()::isStored)
+                .toList();
     }
 
     /** Takes the snapshots after which the released files are deleted. */

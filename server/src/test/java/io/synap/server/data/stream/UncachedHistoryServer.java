@@ -170,14 +170,16 @@ public final class UncachedHistoryServer implements AutoCloseable {
                         .noneMatch(shard ->
                                 node.engine().shard(shard).streams().history().isSealDue())
                 && store(node).unwrittenBytes() == 0);
-        assertThat(store(node).referenced()).isNotEmpty();
+        assertThat(node.engine().runs()).isNotEmpty();
     }
 
     /** Erases the removed events from one run of the room's shard; false if none has any. */
     boolean reseal(String room) {
         ShardAccessor access = node().newAccess();
         try {
-            return node().history().sealer().reseal(ShardGroupCluster.shardOf(room), Long.MAX_VALUE, access);
+            return node().history()
+                    .sealer()
+                    .reseal(ShardGroupCluster.shardOf(room), Long.MAX_VALUE, store()::isStored, access);
         } finally {
             access.endBatch();
         }
@@ -185,7 +187,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
 
     /** The files that the state refers to. */
     List<Path> files() {
-        return store().referenced().stream().map(store()::path).toList();
+        return node().engine().runs().keySet().stream().map(store()::path).toList();
     }
 
     /** Lets all loads of the present files hang, as when a file is fetched from a slow member. */
@@ -205,7 +207,8 @@ public final class UncachedHistoryServer implements AutoCloseable {
                 entered.complete(null);
                 return ended;
             });
-            for (Path file : store.referenced().stream().map(store::path).toList()) {
+            for (Path file :
+                    node.engine().runs().keySet().stream().map(store::path).toList()) {
                 files.add(file);
                 Files.move(file, hidden(file));
             }

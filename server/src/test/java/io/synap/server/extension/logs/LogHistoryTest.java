@@ -126,6 +126,15 @@ class LogHistoryTest {
             server.post(SHOP + "/files?wait=true", later.plusSeconds(1) + " INFO ahead of its receipt\n")
                     .ok();
             assertThat(scan(server, fromLater).records()).isEqualTo(1);
+
+            // An earlier purge in the range of an export is no loss.
+            String purged = upload(server, SHOP, 1);
+            upload(server, SHOP, 1);
+            server.delete(SHOP + "/files/" + purged + "?hard=true").ok();
+            assertThat(server.get(SHOP + "/export/jsonl?from=0&source=" + last)
+                            .text()
+                            .lines())
+                    .hasSize(2);
         }
     }
 

@@ -6,23 +6,15 @@ import io.synap.client.room.From;
 import io.synap.client.room.ReadOptions;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.RoomInfo;
-import io.synap.extension.storage.StreamIds;
 import io.synap.logs.mining.pattern.PatternLookup;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.query.records.LogRecordQuery.Found;
-import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
-import io.synap.logs.store.LogRecord;
-import io.synap.logs.store.LogSourceProgress;
-import io.synap.logs.store.UploadedFileIds;
 import io.synap.protocol.error.SynapException;
 import java.time.Duration;
 import java.util.Iterator;
-import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Scans all records of a project that match some filters, for a calculation. Confined to one thread, which may wait.
@@ -46,7 +38,6 @@ public final class FilteredLogScan {
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
     private final PatternLookup patterns;
-    private final String source;
 
     /**
      * @param arguments the filters on records; other arguments are ignored
@@ -56,7 +47,6 @@ public final class FilteredLogScan {
         rooms = store.rooms(project);
         query = new LogRecordQuery(store, project, arguments);
         patterns = new StoredPatternReader(rooms).known();
-        source = arguments.path("source").asText();
     }
 
     /** Whether lines that arrived a while ago are no records yet. */
@@ -77,7 +67,7 @@ public final class FilteredLogScan {
      */
     public boolean forEach(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
-        long first = firstOffset(room);
+        long first = query.firstOffset(rooms, room);
         long events = eventsFrom(first, room);
         double read = 0;
         Iterator<RoomEvent<byte[]>> all = rooms.records()
@@ -97,7 +87,7 @@ public final class FilteredLogScan {
     /** The same from the last event to the first, so that a reading that is ended has the latest records. */
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
-        long first = firstOffset(room);
+        long first = query.firstOffset(rooms, room);
         long events = eventsFrom(first, room);
         double read = 0;
         for (long next = room.nextOffset() - 1; next >= first; ) {
@@ -120,37 +110,6 @@ public final class FilteredLogScan {
     /** An upper bound, and at least 1. Offsets jump after a crash, so they alone give no count. */
     private static long eventsFrom(long offset, RoomInfo room) {
         return Math.max(1, Math.min(room.length(), room.nextOffset() - offset));
-    }
-
-    /** Skips history that cannot match, so that a scan of the last hour or the last file does not read days from the disk. */
-    private long firstOffset(RoomInfo room) {
-        Optional<String> id = rooms.records().history().sealedBytes() == 0
-                ? Optional.empty()
-                : UploadedFileIds.matches(source)
-                        ? Optional.ofNullable(rooms.sources().get(source)).map(LogSourceProgress::firstStreamId)
-                        : firstIdInTime();
-        return id.map(first -> rooms.records()
-                        .first(From.streamId(first))
-                        .map(RoomEvent::offset)
-                        .orElse(room.nextOffset()))
-                .orElse(room.firstOffset());
-    }
-
-    /** Empty if a record may be far ahead of its receipt. */
-    private Optional<String> firstIdInTime() {
-        if (query.fromMillis() <= LogRecord.AHEAD_MILLIS_MAX) {
-            return Optional.empty();
-        }
-        // The input first: the problems of what leaves it meanwhile are in the checkpoint then.
-        long uncounted = rooms.input()
-                .first(From.first())
-                .map(event -> StreamIds.millis(event.streamId()))
-                .orElse(Long.MAX_VALUE);
-        Map<String, Long> problems = rooms.checkpoint().problems();
-        return Stream.of(IngestProblem.WRONG_TIME, IngestProblem.FAILED)
-                        .anyMatch(each -> problems.getOrDefault(each.text(), 0L) > 0)
-                ? Optional.empty()
-                : Optional.of(Math.min(uncounted, query.fromMillis() - LogRecord.AHEAD_MILLIS_MAX) + "-0");
     }
 
     private void read(RoomEvent<byte[]> event, Consumer<Found> reader) {

@@ -1,18 +1,25 @@
 package io.synap.logs.query.records;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.synap.client.room.From;
 import io.synap.client.room.RoomEvent;
+import io.synap.client.room.RoomInfo;
 import io.synap.extension.command.ExtensionRequest;
 import io.synap.extension.command.ListQuerySchema;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.parse.LogEntryLevel;
 import io.synap.logs.parse.ParsedLogEntry;
+import io.synap.logs.query.records.LogRecordQuery.Found;
+import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.LogRecord;
+import io.synap.logs.store.LogSourceProgress;
 import io.synap.logs.store.RawLineBatch;
+import io.synap.logs.store.UploadedFileIds;
 import io.synap.protocol.error.SynapException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.ObjIntConsumer;
@@ -121,6 +129,7 @@ public final class LogRecordQuery {
     private final String project;
     private final Predicate<Found> ofEvent;
     private final Predicate<Found> ofRecord;
+    private final String sourceFilter;
     private final long fromMillis;
     private final long toMillis;
     private final Set<String> hidden;
@@ -134,6 +143,7 @@ public final class LogRecordQuery {
     public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {
         this.project = project;
         ofRecord = filter(arguments);
+        sourceFilter = arguments.path("source").asText();
         fromMillis = bound(arguments, "from", Long.MIN_VALUE);
         toMillis = bound(arguments, "to", Long.MAX_VALUE);
         ofEvent = FIELDS.filter(only(OF_EVENT, arguments));
@@ -141,9 +151,35 @@ public final class LogRecordQuery {
         hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
-    /** No record before this time passes; Long.MIN_VALUE without such a filter. */
-    long fromMillis() {
-        return fromMillis;
+    /** Skips history that cannot match, so that a scan of the last hour or the last file does not read days from the disk. */
+    public long firstOffset(LogProjectRooms rooms, RoomInfo room) {
+        Optional<String> id = rooms.records().history().sealedBytes() == 0
+                ? Optional.empty()
+                : UploadedFileIds.matches(sourceFilter)
+                        ? Optional.ofNullable(rooms.sources().get(sourceFilter)).map(LogSourceProgress::firstStreamId)
+                        : firstIdInTime(rooms);
+        return id.map(first -> rooms.records()
+                        .first(From.streamId(first))
+                        .map(RoomEvent::offset)
+                        .orElse(room.nextOffset()))
+                .orElse(room.firstOffset());
+    }
+
+    /** Empty if a record may be far ahead of its receipt. */
+    private Optional<String> firstIdInTime(LogProjectRooms rooms) {
+        if (fromMillis <= LogRecord.AHEAD_MILLIS_MAX) {
+            return Optional.empty();
+        }
+        // The input first: the problems of what leaves it meanwhile are in the checkpoint then.
+        long uncounted = rooms.input()
+                .first(From.first())
+                .map(event -> StreamIds.millis(event.streamId()))
+                .orElse(Long.MAX_VALUE);
+        Map<String, Long> problems = rooms.checkpoint().problems();
+        return Stream.of(IngestProblem.WRONG_TIME, IngestProblem.FAILED)
+                        .anyMatch(each -> problems.getOrDefault(each.text(), 0L) > 0)
+                ? Optional.empty()
+                : Optional.of(Math.min(uncounted, fromMillis - LogRecord.AHEAD_MILLIS_MAX) + "-0");
     }
 
     private static long bound(ObjectNode arguments, String name, long otherwise) {
