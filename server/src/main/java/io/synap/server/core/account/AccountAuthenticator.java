@@ -229,13 +229,15 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         }
         boolean session = claims.grants().isEmpty();
         String issuingUser = TokenIssuers.userOf(claims.issuer());
+        // The rights are cached until the accounts change, so they do not notice that a key expires.
+        long acceptedMillis = Math.min(claims.acceptedMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
         Client client = session
-                ? new Client(claims.subject(), issuingUser, claims.issuer(), claims.acceptedMillis())
+                ? new Client(claims.subject(), issuingUser, claims.issuer(), acceptedMillis)
                 : new Client(
                         claims.subject(),
                         "",
                         "",
-                        claims.acceptedMillis(),
+                        acceptedMillis,
                         !claims.subject().equals(issuingUser));
         return identity(client, now -> {
             EffectivePermissions all = claims.issuer().equals(TokenIssuers.GUEST)

@@ -50,6 +50,13 @@ final class TokenIssuers {
         return parts.length == PARTS && parts[0].equals(USER) ? parts[2] : "";
     }
 
+    /** When an issuer that is a key expires, since 1970; otherwise {@link Long#MAX_VALUE}. */
+    static long expiresMillis(String issuer, AccountDirectory now) {
+        String[] parts = issuer.split("/", PARTS);
+        ApiKey key = parts.length == PARTS && parts[0].equals(KEY) ? now.key(parts[2]) : null;
+        return key == null || key.expiresMillis() == 0 ? Long.MAX_VALUE : key.expiresMillis();
+    }
+
     /** An issuer's permissions; null if no longer valid. */
     @Nullable
     EffectivePermissions rightsOf(String issuer, AccountDirectory now, long nowMillis) {

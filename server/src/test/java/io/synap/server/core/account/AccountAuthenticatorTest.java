@@ -242,6 +242,18 @@ final class AccountAuthenticatorTest {
     }
 
     @Test
+    void aTokenInUseEndsWhenItsKeyExpires() {
+        try (AccountFixture own = AccountFixture.withAdministrator()) {
+            ClientIdentity key = own.accounts.bearer(own.key(List.of(grant("kv", "read")), 10), HOME);
+            String token = own.accounts.newToken(key, HOME, "visitor", List.of(grant("kv", "read")), 600);
+            ClientIdentity visitor = own.accounts.bearer(token, HOME);
+            assertThat(mayRead(visitor)).isTrue();
+            own.clock.advance(Duration.ofSeconds(10));
+            assertThat(visitor.isValid()).isFalse();
+        }
+    }
+
+    @Test
     void keysGoWithTheirOwnerAndOneByOne() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "writer");
