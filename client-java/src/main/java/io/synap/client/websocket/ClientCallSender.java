@@ -302,6 +302,11 @@ final class ClientCallSender implements Runnable {
         for (OutboundClientCall flight : all) {
             if (flight.call.isDone()) {
                 fail(flight, SynapClientException.of(ClientFault.CONNECTION_LOST));
+            } else if (flight.refused && !flight.repeated) {
+                // It counts as unsent, so it fails at once if the next login is refused.
+                flight.refused = false;
+                flight.id = 0;
+                repeated.add(flight);
             } else if (code == CLOSED_BY_HOOK && !flight.repeated) {
                 // The server has executed nothing on this connection.
                 fail(flight, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ final class ClientSubscriptionRegistry {
     /** The maximum number of subscriptions; a server's default limit per connection is lower. */
     private static final int FEEDS_MAX = 100_000;
 
+    /** A command about a subscription that the server has refused for the moment. */
+    private record Repeat(long dueNanos, Runnable send) {}
+
     private final ClientCallSender outbound;
     private final long deadlineNanos;
     private final Set<ResumableSubscription> all = ConcurrentHashMap.newKeySet();
@@ -35,6 +39,9 @@ final class ClientSubscriptionRegistry {
     // Guarded by this.
     private final ArrayDeque<ResumableSubscription> pending = new ArrayDeque<>();
     private final List<ResumableSubscription> later = new ArrayList<>();
+    /** At most two for each subscription that the server has: its credit and its close. */
+    private final List<Repeat> repeats = new ArrayList<>();
+
     private @Nullable WebSocketClientConnection connection;
     private int opening;
     private boolean pumping;
@@ -133,6 +140,19 @@ final class ClientSubscriptionRegistry {
         }
     }
 
+    /** Sends a command about a subscription again after a pause, or when the client closes. */
+    synchronized void repeat(long pauseNanos, Runnable send) {
+        repeats.add(new Repeat(System.nanoTime() + pauseNanos, send));
+    }
+
+    private void sendRepeats(Predicate<Repeat> isDue) {
+        List<Repeat> due = new ArrayList<>();
+        synchronized (this) {
+            var _ = repeats.removeIf(each -> isDue.test(each) && due.add(each));
+        }
+        due.forEach(each -> each.send().run());
+    }
+
     /** The subscription missed its connection: opens it on the current or the next one. */
     void reopen(ResumableSubscription feed) {
         synchronized (this) {
@@ -204,6 +224,7 @@ final class ClientSubscriptionRegistry {
             }
         }
         tooLate.forEach(each -> each.end(Optional.of(outbound.notConnected())));
+        sendRepeats(each -> each.dueNanos() - now <= 0);
         openPending();
     }
 
@@ -214,6 +235,7 @@ final class ClientSubscriptionRegistry {
             connection = null;
             rest = List.copyOf(all);
         }
+        sendRepeats(_ -> true);
         rest.forEach(each -> each.end(Optional.of(SynapClientException.of(ClientFault.CLIENT_CLOSED))));
     }
 }

@@ -96,6 +96,14 @@ final class InFlightClientCalls {
         return flight != null && flight.id == id && flight.call.command().retry() != Command.Retry.NEVER;
     }
 
+    /** The server has not executed the call. It stays here until the connection ends, so that it keeps its order. */
+    synchronized void markRefused(long id) {
+        OutboundClientCall flight = ring[place(id)];
+        if (flight != null && flight.id == id) {
+            flight.refused = true;
+        }
+    }
+
     int count() {
         return count;
     }

@@ -39,6 +39,9 @@ final class OutboundClientCall {
     /** Whether it was in flight on a connection that was lost. */
     boolean repeated;
 
+    /** Whether the current connection has refused it because the login has ended. */
+    boolean refused;
+
     OutboundClientCall(Call<?> call, @Nullable WebSocketClientConnection only) {
         this.call = call;
         this.only = only;

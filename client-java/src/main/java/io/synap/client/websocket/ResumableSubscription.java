@@ -14,6 +14,7 @@ import io.synap.protocol.error.ErrorCode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,17 +151,13 @@ final class ResumableSubscription implements Feed {
             if (on != where || !name.equals(as)) {
                 return;
             }
-            if (state == State.OVER) {
-                closed.complete(null);
-                return;
-            }
             // The loss was reported before this was sent on that connection, or the sender was late.
-            missed = reason.is(ClientFault.CONNECTION_LOST);
+            missed = state != State.OVER && reason.is(ClientFault.CONNECTION_LOST);
             if (missed) {
                 state = State.WAITING;
                 on = null;
             }
-            again = openedBefore && isTransient(reason);
+            again = state != State.OVER && openedBefore && isTransient(reason);
         }
         if (missed) {
             feeds.forget(as);
@@ -169,6 +166,12 @@ final class ResumableSubscription implements Feed {
             reopen(where, as);
         } else {
             end(Optional.of(reason));
+            if (reason.is(ClientFault.DEADLINE_PASSED)) {
+                // The server can still open it, and would lease messages to it.
+                sendClose(where, as);
+            } else {
+                closed.complete(null);
+            }
         }
     }
 
@@ -223,12 +226,17 @@ final class ResumableSubscription implements Feed {
 
     void event(WireEvent event) {
         WebSocketClientConnection where;
+        boolean isNew;
         synchronized (this) {
             where = on;
             if (state != State.OPEN || where == null || !name.equals(event.subscription())) {
                 return;
             }
-            position.passed(event);
+            isNew = position.passed(event);
+        }
+        if (!isNew) {
+            credit(1);
+            return;
         }
         if (!event.type().equals("end")) {
             told.event(event);
@@ -282,8 +290,28 @@ final class ResumableSubscription implements Feed {
             unsentCredit = 0;
             sendingCredit = true;
         }
-        Call<Value> call = call(CREDIT, arguments);
-        var _ = call.whenComplete((answer, failure) -> credited(where, as, failure));
+        tell(where, CREDIT, arguments, RETRY_NANOS_MIN, failure -> credited(where, as, failure));
+    }
+
+    /** Sends a command about the subscription, and again while the server refuses it for the moment, as a rate limit does. */
+    private void tell(
+            WebSocketClientConnection where,
+            Command asked,
+            Arguments arguments,
+            long pauseNanos,
+            Consumer<@Nullable Throwable> done) {
+        Call<Value> call = call(asked, arguments);
+        var _ = call.whenComplete((answer, failure) -> {
+            if (failure instanceof SynapClientException known
+                    && known.kind() == ErrorCode.Kind.UNAVAILABLE
+                    && !known.is(ClientFault.CLIENT_CLOSED)
+                    && outbound.connection() == where) {
+                long longer = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
+                feeds.repeat(pauseNanos, () -> tell(where, asked, arguments, longer, done));
+            } else {
+                done.accept(failure);
+            }
+        });
         outbound.sendOwn(new OutboundClientCall(call, where));
     }
 
@@ -294,7 +322,7 @@ final class ResumableSubscription implements Feed {
             }
             sendingCredit = false;
         }
-        if (failure instanceof SynapClientException known && known.is(ClientFault.DEADLINE_PASSED)) {
+        if (failure instanceof SynapClientException known && known.kind() == ErrorCode.Kind.INDETERMINATE) {
             // It is unknown how many events the server may send now, so the subscription is opened again.
             reopen(where, as);
         } else if (failure == null) {
@@ -343,14 +371,12 @@ final class ResumableSubscription implements Feed {
     }
 
     private void sendClose(WebSocketClientConnection where, String as) {
-        Call<Value> closing = call(CLOSE, Arguments.none().text("subscription", as));
         // If the server cannot be notified, the closed connection has ended the subscription there.
-        var _ = closing.whenComplete((answer, failure) -> {
+        tell(where, CLOSE, Arguments.none().text("subscription", as), RETRY_NANOS_MIN, _ -> {
             if (isOver()) {
                 closed.complete(null);
             }
         });
-        outbound.sendOwn(new OutboundClientCall(closing, where));
     }
 
     private synchronized boolean isOver() {

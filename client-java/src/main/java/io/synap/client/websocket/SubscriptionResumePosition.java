@@ -18,11 +18,21 @@ final class SubscriptionResumePosition {
     private final Map<String, String> partitionCursors = new HashMap<>(0);
     private Optional<String> cursor;
 
+    /** The changes since the cursor. Only the last change of an operation has one, so a resume repeats the others. */
+    private long changesAfterCursor;
+
+    /** How many of them the server has still to repeat. */
+    private long repeats;
+
     SubscriptionResumePosition(Optional<String> cursor) {
         this.cursor = cursor;
     }
 
     void opened(Value description) {
+        if (description.get("recovered") instanceof Value.Flag(boolean recovered) && !recovered) {
+            changesAfterCursor = 0;
+        }
+        repeats = changesAfterCursor;
         if (cursor.isEmpty()) {
             cursor = description.get("cursor").textIfAny();
         }
@@ -36,16 +46,29 @@ final class SubscriptionResumePosition {
         }
     }
 
-    void passed(WireEvent event) {
-        if (event.cursor().isEmpty()) {
-            return;
+    /** Returns false for a change that has arrived before the resume. */
+    boolean passed(WireEvent event) {
+        if (event.cursor().isPresent()) {
+            advance(event);
+        } else if (event.type().equals("change")) {
+            if (repeats > 0) {
+                repeats--;
+                return false;
+            }
+            changesAfterCursor++;
         }
+        return true;
+    }
+
+    private void advance(WireEvent event) {
+        changesAfterCursor = 0;
+        repeats = 0;
         String partition =
                 partitions.isEmpty() ? null : partitions.get(event.get("room").text());
         if (partition == null) {
             cursor = event.cursor();
         } else {
-            partitionCursors.put(partition, event.cursor().get());
+            partitionCursors.put(partition, event.cursor().orElseThrow());
         }
     }
 

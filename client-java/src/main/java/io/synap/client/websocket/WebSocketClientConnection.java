@@ -37,6 +37,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         default boolean hasAlternative() {
             return false;
         }
+
+        /** Whether the next connection logs in, possibly with another token. */
+        default boolean hasCredentials() {
+            return false;
+        }
     }
 
     private static final System.Logger LOG = System.getLogger(WebSocketClientConnection.class.getName());
@@ -50,6 +55,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     private final WebSocketFrameOutput output;
     private final Socket socket;
     private boolean refusesWrites;
+    private boolean isLoggedOut;
 
     private volatile long heardNanos = System.nanoTime();
     /**
@@ -108,6 +114,9 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         if (refusesWrites) {
             throw new ProtocolException("it is a replica and takes no writes, so the next endpoint is tried");
         }
+        if (isLoggedOut) {
+            throw new ProtocolException("the login has ended");
+        }
     }
 
     @Override
@@ -142,6 +151,12 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void failure(long id, SynapClientException reason) {
+        // The server refuses calls from the moment when a token expires, and closes the connection only later.
+        if (reason.is(ErrorCode.UNAUTHENTICATED) && owner.hasCredentials()) {
+            isLoggedOut = true;
+            inFlight.markRefused(id);
+            return;
+        }
         if ((reason.is(ErrorCode.READ_ONLY) || reason.is(ErrorCode.NO_LEADER)) && owner.hasAlternative()) {
             refusesWrites = true;
             if (inFlight.isRepeatable(id)) {
@@ -164,7 +179,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     /** Whether only the repeated call was refused, so the first attempt may have been executed. */
     private static boolean isOpen(OutboundClientCall flight, SynapClientException reason) {
-        return flight.repeated && flight.isNumbered() && reason.kind() == ErrorCode.Kind.UNAVAILABLE;
+        return flight.repeated
+                && flight.isNumbered()
+                && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
+                        || reason.is(ErrorCode.NO_PERMISSION)
+                        || reason.is(ErrorCode.UNAUTHENTICATED));
     }
 
     private static SynapClientException undecided(SynapClientException reason) {

@@ -247,6 +247,11 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         return options.endpoints().size() > 1;
     }
 
+    @Override
+    public boolean hasCredentials() {
+        return !options.authorization().equals(WebSocketOptions.ANONYMOUS);
+    }
+
     /** The loop of the timer. */
     private void watch() {
         while (!isClosed()) {

@@ -300,6 +300,86 @@ final class ClientSubscriptionRegistryTest {
     }
 
     @Test
+    void refusedCreditAndARefusedCloseAreSentAgain() throws Exception {
+        BlockingQueue<String> accepted = new LinkedBlockingQueue<>(10);
+        Script throttling = wire -> {
+            subscribed(wire.performHandshake());
+            while (true) {
+                wire.fail(wire.next().id(), "TOO_MANY_REQUESTS");
+                CapturedRequest again = wire.next();
+                wire.answer(again.id());
+                accepted.add(again.command() + " " + again.integers());
+            }
+        };
+        Heard heard = new Heard();
+        try (ScriptedServer server = new ScriptedServer(throttling);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            Feed feed = client.open(ROOM, heard);
+            heard.tells("opened");
+            feed.credit(4);
+            assertThat(accepted.poll(30, TimeUnit.SECONDS)).isEqualTo("subscription.credit {credit=4}");
+            feed.close().toCompletableFuture().get(30, TimeUnit.SECONDS);
+            assertThat(accepted.poll(30, TimeUnit.SECONDS)).isEqualTo("subscription.close {}");
+            heard.tells("ended -");
+        }
+    }
+
+    @Test
+    void aSubscriptionWhoseOpeningTimesOutIsClosedAtTheServer() throws Exception {
+        BlockingQueue<CapturedRequest> received = new LinkedBlockingQueue<>(10);
+        Script stalled = wire -> {
+            received.add(wire.performHandshake().next());
+            received.add(wire.next());
+            wire.ignoreAll();
+        };
+        Heard heard = new Heard();
+        ManualTimer timer = new ManualTimer();
+        try (ScriptedServer server = new ScriptedServer(stalled);
+                WebSocketTransport client = timer.client(server.uri())) {
+            var _ = client.open(ROOM, heard);
+            String name = name(received.take());
+            timer.expire(TransportFixtures.DEADLINE);
+            heard.tells("ended DEADLINE_PASSED");
+            assertThat(received.poll(30, TimeUnit.SECONDS))
+                    .extracting(CapturedRequest::command, ClientSubscriptionRegistryTest::name)
+                    .containsExactly("subscription.close", name);
+        }
+    }
+
+    @Test
+    void theChangesOfAnInterruptedOperationArriveOnce() throws Exception {
+        AtomicInteger connections = new AtomicInteger();
+        CountDownLatch creditReturned = new CountDownLatch(1);
+        // The operation has four changes, and only its last one has a cursor.
+        Script growing = wire -> {
+            String name = name(subscribed(wire.performHandshake()));
+            int changes = connections.incrementAndGet();
+            for (int i = 1; i <= changes; i++) {
+                wire.event(name, "change", i == 4 ? "7" : "", "");
+            }
+            for (long repeated = changes - 1L; repeated > 0; ) {
+                CapturedRequest credit = wire.next();
+                repeated -= credit.integers().getOrDefault("credit", 0L);
+                wire.answer(credit.id());
+            }
+            if (changes == 4) {
+                creditReturned.countDown();
+                wire.answerAll();
+            }
+        };
+        Heard heard = new Heard();
+        try (ScriptedServer server = new ScriptedServer(growing);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            var _ = client.open(ROOM, heard);
+            for (int i = 0; i < 3; i++) {
+                heard.tells("opened", "change -", "interrupted");
+            }
+            heard.tells("opened", "change 7");
+            await(creditReturned);
+        }
+    }
+
+    @Test
     void tenThousandSubscriptionsAreOpenedAgainInGroups() throws Exception {
         int feeds = 10_000;
         AtomicInteger most = new AtomicInteger();

@@ -110,6 +110,21 @@ final class LostConnectionTest {
     }
 
     @Test
+    void aRepeatWithoutPermissionLeavesTheFirstAttemptUnknown() throws Exception {
+        Script lost = wire -> wire.performHandshake().next();
+        Script refusing = wire -> {
+            wire.fail(wire.performHandshake().next().id(), "NO_PERMISSION");
+            wire.answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(lost, refusing);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            assertThat(TransportFixtures.failure(call(client, TransportFixtures.WRITE))
+                            .code())
+                    .isEqualTo("CONNECTION_LOST");
+        }
+    }
+
+    @Test
     void theConnectionIsReset() throws Exception {
         endsAndIsMadeAgain(ScriptedServerConnection::reset);
     }

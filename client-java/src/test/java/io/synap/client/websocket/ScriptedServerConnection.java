@@ -144,7 +144,7 @@ final class ScriptedServerConnection {
         byte[] event = join(
                 field(1, subscription.getBytes(StandardCharsets.UTF_8)),
                 field(2, type.getBytes(StandardCharsets.UTF_8)),
-                field(3, cursor.getBytes(StandardCharsets.UTF_8)),
+                cursor.isEmpty() ? new byte[0] : field(3, cursor.getBytes(StandardCharsets.UTF_8)),
                 field(4, join(field(1, "code".getBytes(StandardCharsets.UTF_8)), field(2, textValue(code)))),
                 field(4, join(field(1, "error".getBytes(StandardCharsets.UTF_8)), field(2, textValue("x")))));
         frame(WebSocketOpcode.BINARY, field(1, field(2, event)));
