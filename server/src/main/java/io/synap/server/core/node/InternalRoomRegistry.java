@@ -99,7 +99,8 @@ public final class InternalRoomRegistry {
         return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }
 
-    private boolean isPartition(byte[] name) {
+    /** Whether a room of database 0 is a partition of a topic that this shard group knows. */
+    public boolean isPartition(byte[] name) {
         int partition = TopicPartitioner.partitionOfRoom(name);
         if (partition < 0) {
             return false;

@@ -649,6 +649,11 @@ public final class ShardAccessor {
         return node.serverRooms().isInternal(name);
     }
 
+    /** See {@link InternalRoomRegistry#isPartition}. */
+    public boolean isPartitionRoom(byte[] name) {
+        return database() == 0 && node.serverRooms().isPartition(name);
+    }
+
     /** See {@link InternalRoomRegistry#defaultsOf}. */
     public @Nullable Settings defaultsOf(NativeRange room) {
         return node.serverRooms().defaultsOf(database(), room);

@@ -11,6 +11,9 @@ public final class ConnectionAuthState {
     /** The client's permissions at the last check. */
     private EffectivePermissions seen;
 
+    /** Whether a login since the last check has replaced the permissions that opened a subscription. */
+    private boolean hasStaleSubscriptions;
+
     private @Nullable String credentials;
     private @Nullable ClientRateLimiter quota;
     private UnaryOperator<ClientIdentity> limit = UnaryOperator.identity();
@@ -59,7 +62,7 @@ public final class ConnectionAuthState {
     public void identity(ClientIdentity known, boolean isSubscribed) {
         EffectivePermissions before = seen;
         identity(limit.apply(known));
-        seen = isSubscribed ? before : seen;
+        hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !seen.equals(before));
     }
 
     /** Changes the present identity, and each one with which the client authenticates on the open connection. */
@@ -88,7 +91,8 @@ public final class ConnectionAuthState {
      */
     public boolean hasChanged() {
         EffectivePermissions present = identity.rights();
-        boolean changed = !present.equals(seen);
+        boolean changed = hasStaleSubscriptions || !present.equals(seen);
+        hasStaleSubscriptions = false;
         seen = present;
         return changed;
     }

@@ -30,9 +30,11 @@ public final class EffectivePermissions {
     private static final String GLOB_CHARACTERS = "\\*?[]";
     /**
      * The wildcards in patterns of keys and of channels. A class with an escape or an open range
-     * can go on after its first closing bracket, so all the rest counts as part of it.
+     * can go on after its first closing bracket, so all the rest counts as part of it. {@code >} and {@code #} are
+     * wildcards only as the last level.
      */
-    private static final Pattern WILDCARDS = Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?>#]", Pattern.DOTALL);
+    private static final Pattern WILDCARDS =
+            Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?]|(?<![^.])[>#]\\z", Pattern.DOTALL);
 
     /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
     public static final String AUDIT_PREFIX = "synap-audit";

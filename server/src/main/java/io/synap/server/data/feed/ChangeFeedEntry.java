@@ -1,6 +1,7 @@
 package io.synap.server.data.feed;
 
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.ValueType;
 
 /**
@@ -60,9 +61,10 @@ public record ChangeFeedEntry(
     /** One side of a rename without the name of the other: the old key was deleted, the new one was set. */
     ChangeFeedEntry withoutOther() {
         boolean renamed = detail instanceof Detail.RenamedTo;
+        byte removal = family == ChangedObjectType.KV ? OperationType.DELETE : OperationType.ROOM_DELETE;
         return new ChangeFeedEntry(
                 family,
-                renamed ? ChangeOperationNames.DELETED : operation,
+                renamed ? ChangeOperationNames.of(removal) : operation,
                 database,
                 name,
                 shard,

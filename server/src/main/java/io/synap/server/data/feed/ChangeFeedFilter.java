@@ -72,12 +72,12 @@ public final class ChangeFeedFilter {
         return false;
     }
 
-    /** A change that {@link #matches}, without the other name of a rename if the client may not read that key. */
+    /** A change that {@link #matches}, without the other name of a rename if the client may not read it. */
     ChangeFeedEntry visible(OperationChangeDecoder what) {
         long other = rights.isUnlimited() ? 0 : what.otherOfRename();
         boolean readable = other == 0
                 || rights.allow(
-                        PermissionDomain.KV,
+                        what.family().domain(),
                         Permission.READ,
                         EncodedOperation.key(other),
                         EncodedOperation.keyLength(other));

@@ -115,7 +115,11 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
         RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
-            call.allowed().requirePattern(call.arguments().bytes(i));
+            if (argument(call, i, reading).isExact()) {
+                call.allowed().require(call.argument(i));
+            } else {
+                call.allowed().requirePattern(call.arguments().bytes(i));
+            }
         }
         try {
             for (int i = 1; i < call.count(); i++) {

@@ -66,10 +66,10 @@ final class ConnectionTimeoutSweeper {
         long idle = loop.shared().tuning().idleTimeoutMillis();
         for (RespConnection connection : all.toArray(RespConnection[]::new)) {
             long silence = loop.now() - connection.client().activeMillis();
-            // A client that waits for the server is not idle.
-            boolean waits = (connection.stops().any() && !connection.isClosing())
-                    || connection.client().isSubscriber()
+            boolean listens = connection.client().isSubscriber()
                     || loop.shared().monitors().has(connection);
+            // A client that waits for the server is not idle.
+            boolean waits = listens || (connection.stops().any() && !connection.isClosing());
             RespClusterRoute route = connection.route();
             // The member that relays a connection knows whether its client is idle.
             boolean elsewhere = route.isRelayed() || route.isForwarding() || route.has(RelayCheckpoint.LISTENING);
@@ -85,7 +85,7 @@ final class ConnectionTimeoutSweeper {
                             .has(RespBlockReasons.LOGGING_IN
                                     | RespBlockReasons.AWAITING_LEADER
                                     | RespBlockReasons.AWAITING_UPSTREAM)
-                    && !connection.client().isSubscriber();
+                    && !listens;
             boolean refused = waits && changed && !exempt;
             if (failed || reloading || silent || stuck || refused || starved) {
                 connection.abort();

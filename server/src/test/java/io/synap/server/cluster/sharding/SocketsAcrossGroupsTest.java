@@ -339,6 +339,20 @@ class SocketsAcrossGroupsTest {
     }
 
     @Test
+    void aGrantOnATopicFollowsItsPartitionInTheOtherGroup() throws Exception {
+        groups.move("{tp}", 2);
+        join(client.topics().create("{tp}orders", 1));
+        join(client.rooms().create("{tp}orders/1"));
+        String path = "/ws?access_token=" + tokenFor("{tp}orders");
+        try (JsonWebSocketClient socket = new JsonWebSocketClient(http, groups.httpPort(1), path, null)) {
+            assertThat(text(socket.ask("stream.subscribe", "{'room':'{tp}orders/0'}"), "/success"))
+                    .isEqualTo("true");
+            assertThat(text(socket.ask("stream.subscribe", "{'room':'{tp}orders/1'}"), "/code"))
+                    .isEqualTo("NO_PERMISSION");
+        }
+    }
+
+    @Test
     void latestLoginCountsInTheOtherGroup() throws Exception {
         groups.move("{l}", 2);
         join(client.rooms().create("{l}one"));

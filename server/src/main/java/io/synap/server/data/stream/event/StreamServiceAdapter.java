@@ -4,6 +4,8 @@ import static io.synap.server.core.dispatch.OperationOutcomes.checked;
 
 import io.synap.engine.StorageEngine;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.HashSlots;
+import io.synap.protocol.TopicPartitioner;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
@@ -18,6 +20,7 @@ import io.synap.server.core.dispatch.NamespaceAuthorizer;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.node.InternalRoomRegistry;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.security.Namespace;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.RequestParameters;
@@ -35,6 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamServiceAdapter {
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
+
+    /** A grant on a topic shows the events of its partitions, but not their presence. */
+    private static final NamespaceAuthorizer.NamespacePolicy PARTITION =
+            new NamespaceAuthorizer.NamespacePolicy(Namespace.Presence.OFF, null, null);
 
     public final NativeByteString room = new NativeByteString();
 
@@ -99,9 +106,25 @@ public final class StreamServiceAdapter {
     public NamespaceAuthorizer.NamespacePolicy roomToRead(CommandCall call) {
         call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
         check();
-        NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
+        NamespaceAuthorizer.NamespacePolicy terms =
+                isGrantedByTopic(call) ? PARTITION : call.authorizer().read(call, room);
         call.setMetricSubject(room);
         return terms;
+    }
+
+    /** Whether the client has no grant on the room, but may read the topic of which it is a partition. */
+    private boolean isGrantedByTopic(CommandCall call) {
+        if (call.allowed().unguarded().contains(room)) {
+            return false;
+        }
+        byte[] name = room.toArray();
+        if (TopicPartitioner.partitionOfRoom(name) < 0
+                || !call.allowed().contains(other.set(TopicPartitioner.topicOfRoom(name)))) {
+            return false;
+        }
+        // Only the shard group of a partition is sure to know its topic.
+        access().ensureServed(1L << HashSlots.shardOf(name));
+        return access().isPartitionRoom(name);
     }
 
     /** As {@link #room(CommandCall)}; returns the payload, see {@link NamespaceAuthorizer#publish}. */
