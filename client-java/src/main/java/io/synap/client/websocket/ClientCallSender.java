@@ -442,7 +442,8 @@ final class ClientCallSender implements Runnable {
         }
         try {
             WebSocketClientConnection open = connection;
-            return backlog.isBusy() || (open != null && open.inFlight.isBusy());
+            // In this order, because an answer in flight can add a call that gives its result back.
+            return (open != null && (open.inFlight.isBusy() || open.isDispatching())) || backlog.isBusy();
         } finally {
             wire.unlock();
         }

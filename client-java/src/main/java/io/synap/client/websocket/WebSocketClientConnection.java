@@ -56,6 +56,7 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     private final Socket socket;
     private boolean refusesWrites;
     private boolean isLoggedOut;
+    private volatile boolean dispatching;
 
     private volatile long heardNanos = System.nanoTime();
     /**
@@ -104,12 +105,15 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void message(byte[] bytes, int from, int to) throws ProtocolException {
+        dispatching = true;
         try {
             Frames.read(bytes, from, to, this);
         } catch (BadFrameException wrong) {
             ProtocolException broken = new ProtocolException(String.valueOf(wrong.getMessage()));
             broken.initCause(wrong);
             throw broken;
+        } finally {
+            dispatching = false;
         }
         if (refusesWrites) {
             throw new ProtocolException("it is a replica and takes no writes, so the next endpoint is tried");
@@ -142,6 +146,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
             flight.call.failed(
                     SynapClientException.of(ClientFault.CODEC_FAILED, String.valueOf(escaped.getMessage()), escaped));
         }
+    }
+
+    /** Whether the reading thread is passing on answers, whose calls are no longer in flight. */
+    boolean isDispatching() {
+        return dispatching;
     }
 
     /** Whether it ended because the server takes no writes. Confined to the reading thread. */

@@ -9,6 +9,7 @@ import io.synap.client.AwaitilityDefaults;
 import io.synap.client.error.IndeterminateException;
 import io.synap.client.error.UnavailableException;
 import io.synap.client.transport.Call;
+import io.synap.client.transport.Caller;
 import io.synap.client.websocket.ScriptedServer.Script;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
@@ -71,21 +72,56 @@ final class CloseTest {
         }
     }
 
+    private static WebSocketTransport closingPatiently(ScriptedServer server) {
+        WebSocketOptions options = new WebSocketOptions(
+                List.of(server.uri()),
+                Duration.ofSeconds(5),
+                Duration.ofMillis(5),
+                Duration.ofMillis(50),
+                4096,
+                4 * 1024 * 1024,
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(15),
+                Optional.empty(),
+                Duration.ofSeconds(30));
+        return new WebSocketTransport(options, Duration.ofSeconds(20));
+    }
+
+    @Test
+    void aCloseWaitsWhileACancelledCallGivesItsResultBack() throws Exception {
+        CountDownLatch received = new CountDownLatch(1);
+        CompletableFuture<Void> cancelled = new CompletableFuture<>();
+        Script late = wire -> {
+            long id = wire.performHandshake().next().id();
+            received.countDown();
+            cancelled.join();
+            wire.answer(id);
+            wire.answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(late)) {
+            WebSocketTransport client = closingPatiently(server);
+            Thread closing = new Thread(client::close);
+            CompletableFuture<Call<Value>> givingBack = new CompletableFuture<>();
+            Call.Undo<Value> undo = _ -> {
+                closing.start();
+                AwaitilityDefaults.await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+                givingBack.complete(call(client, TransportFixtures.WRITE));
+                return givingBack.join();
+            };
+            var pop = new Caller(client, TransportFixtures.DEADLINE, List.of())
+                    .take(TransportFixtures.WRITE, Arguments.none(), Duration.ZERO, WireValue::tree, undo);
+            received.await();
+            assertThat(pop.toCompletableFuture().cancel(false)).isTrue();
+            cancelled.complete(null);
+            assertThat(result(givingBack.get(30, TimeUnit.SECONDS))).isEqualTo("done");
+            closing.join();
+        }
+    }
+
     @Test
     void acceptedCallsAreSentBeforeClosing() throws Exception {
         try (ScriptedServer server = new ScriptedServer(WELL)) {
-            WebSocketOptions options = new WebSocketOptions(
-                    List.of(server.uri()),
-                    Duration.ofSeconds(5),
-                    Duration.ofMillis(5),
-                    Duration.ofMillis(50),
-                    4096,
-                    4 * 1024 * 1024,
-                    Duration.ofSeconds(5),
-                    Duration.ofSeconds(15),
-                    Optional.empty(),
-                    Duration.ofSeconds(30));
-            WebSocketTransport client = new WebSocketTransport(options, Duration.ofSeconds(20));
+            WebSocketTransport client = closingPatiently(server);
             List<Call<Value>> writes = new ArrayList<>();
             for (int i = 0; i < 2000; i++) {
                 writes.add(call(client, TransportFixtures.WRITE));
