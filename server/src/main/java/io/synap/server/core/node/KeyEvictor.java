@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.Shard;
+import io.synap.engine.ShardLock;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.protocol.HashSlots;
@@ -100,26 +101,25 @@ final class KeyEvictor {
     private boolean evictOne(
             int index, long bits, EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
         Shard shard = node.shard(index);
-        long operation = 0;
         access.acquire(shard);
+        // The lock is kept until the deletion, because a write in between could make the key one that the policy
+        // spares.
+        shard.locking().hold(ShardLock.BRIEF);
         try {
             long kept = spared == 0 ? 0 : shard.peek(spared, sparedLength, access.now());
             long entry = shard.evictionCandidate(policy, bits, kept, access.now());
             if (entry != 0) {
-                operation = encodeDelete(entry);
+                long operation = encodeDelete(entry);
                 EncodedOperation.setDatabase(operation, shard.selectedDatabase());
-            }
-        } finally {
-            shard.unlock();
-        }
-        try {
-            if (operation != 0
-                    && access.writeTo(index, operation, ShardAccessor.noSink()).applied()) {
-                evicted.increment();
-                return true;
+                if (access.writeTo(index, operation, ShardAccessor.noSink()).applied()) {
+                    evicted.increment();
+                    return true;
+                }
             }
         } catch (ShardNotServedException justLeft) {
             return false;
+        } finally {
+            shard.locking().release();
         }
         // A delete does not find expired keys; they are removed by an advance.
         return access.advance(index, DUE_AT_ONCE).applied();

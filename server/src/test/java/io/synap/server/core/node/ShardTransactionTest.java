@@ -9,6 +9,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KvService;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -158,5 +161,37 @@ final class ShardTransactionTest {
                 .join();
         change.join();
         assertThat(node.role()).isEqualTo(ReplicationRole.LOADING);
+    }
+
+    @Test
+    void volatilePolicySparesAKeyThatHasJustLostItsTtl() {
+        budget.change(1 << 20, EvictionPolicy.VOLATILE_RANDOM);
+        AtomicBoolean ended = new AtomicBoolean();
+        CompletableFuture<Void> evicting = CompletableFuture.runAsync(
+                () -> {
+                    ShardAccessor access = node.newAccess();
+                    KeyEvictor evictor = new KeyEvictor(node, new SplittableRandom(1), new LongAdder());
+                    while (!ended.get()) {
+                        var _ = evictor.freeMemory(1, 0, 0, 0, access);
+                    }
+                },
+                THREADS);
+        try {
+            for (int i = 0; i < 200_000; i++) {
+                client.key.set("a");
+                var _ = client.kv.set(
+                        client.key,
+                        client.key,
+                        OperationFlags.HAS_DEADLINE,
+                        Long.MAX_VALUE / 2,
+                        0,
+                        ShardAccessor.noSink());
+                client.set("a", 1);
+                assertThat(client.access.isPresent(client.key.address(), 1)).isTrue();
+            }
+        } finally {
+            ended.set(true);
+            evicting.join();
+        }
     }
 }
