@@ -1,12 +1,16 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.kv.EvictionPolicy;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /** The maximum size of all stored data, in logical bytes, and the eviction policy. Thread-safe. */
 public final class DataMemoryBudget {
     private final LongSupplier used;
     private final ExtensionMemoryBudget logs = new ExtensionMemoryBudget(this);
+    /** The lowest excess that a transaction has seen since the maximum was set. */
+    private final AtomicLong leastExcess = new AtomicLong(Long.MAX_VALUE);
+
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
     private volatile int familiesPercentMax = 100;
@@ -51,6 +55,12 @@ public final class DataMemoryBudget {
     public void change(long newMaxBytes, EvictionPolicy newPolicy) {
         maxBytes = newMaxBytes;
         policy = newPolicy;
+        leastExcess.set(Long.MAX_VALUE);
+    }
+
+    /** The part of the excess over the limits that transactions have added. The rest is left from a higher maximum. */
+    long overcommitted(long excess) {
+        return excess - leastExcess.accumulateAndGet(Math.max(0, excess), Math::min);
     }
 
     /** Limits queues, rooms, topics and sessions to this percentage of the maximum. */

@@ -44,6 +44,9 @@ public final class ShardTransaction {
     /** The memory that was admitted although it was not free. */
     long overcommit;
 
+    /** See {@link #markAdmitted}. */
+    boolean isAdmitted;
+
     /** See {@link #afterCommit}. */
     List<LongConsumer> actions = new ArrayList<>();
 
@@ -117,6 +120,11 @@ public final class ShardTransaction {
         return written != 0;
     }
 
+    /** Lets the first write overcommit memory like the later ones, because the caller has decided for all of them. */
+    public void markAdmitted() {
+        isAdmitted = true;
+    }
+
     /** Notes an effect outside the shards, for example on a connection. */
     public void markEffect() {
         hasOtherEffects = true;
@@ -142,6 +150,7 @@ public final class ShardTransaction {
         locks.release();
         written = 0;
         overcommit = 0;
+        isAdmitted = false;
         wasPaused = false;
         hasOtherEffects = false;
         next = kept.address();

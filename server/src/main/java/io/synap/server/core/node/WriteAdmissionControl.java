@@ -37,7 +37,7 @@ final class WriteAdmissionControl {
      */
     private static final int ROUNDS_MAX = 4;
 
-    /** The overcommit limit of a transaction that has written, if nothing can be evicted for it. */
+    /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
 
     /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
@@ -254,20 +254,24 @@ final class WriteAdmissionControl {
 
     /**
      * Whether a transaction may use memory that is not free. Nothing is evicted within a transaction, because its
-     * commands rely on what they have read; {@link #evictOvercommitted} does that later. A transaction that has written continues,
-     * so that it does not stop halfway.
+     * commands rely on what they have read; {@link #evictOvercommitted} does that later. A transaction that has written or was admitted
+     * continues, so that it does not stop halfway.
      */
     private boolean overcommits(long need, boolean ofKeys, ShardTransaction transaction) {
         if (fits(need, ofKeys)) {
             return false;
         }
         if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if ((transaction.written == 0 && !canSealFor(need))
-                    || transaction.overcommit + need > OVERCOMMIT_BYTES_MAX) {
+            if (!(transaction.hasWritten() || transaction.isAdmitted || canSealFor(need))
+                    || (need > 0
+                            && budget.overcommitted(-Math.min(free, familiesFree)) + need > OVERCOMMIT_BYTES_MAX)) {
                 return false;
             }
-            transaction.overcommit += need;
+        } else if (transaction.overcommit > OVERCOMMIT_BYTES_MAX + node.transactionLimit.bytesMax()) {
+            // The transaction's own keys count as evictable, and a short operation can create a large one.
+            return false;
         }
+        transaction.overcommit += need;
         overcommittedBytes += need;
         return true;
     }

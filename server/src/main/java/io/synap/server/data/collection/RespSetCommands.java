@@ -7,6 +7,7 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
@@ -17,6 +18,7 @@ final class RespSetCommands {
     private static final ValueType SET = ValueType.SET;
 
     private final CollectionAccessor keys;
+    private final OperationBatch moved = new OperationBatch();
 
     RespSetCommands(CollectionAccessor keys) {
         this.keys = keys;
@@ -89,10 +91,18 @@ final class RespSetCommands {
         }
         if (found && !request.same(1, 2)) {
             request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
-            keys.writer().remove(SET, request.key(1), request.length(1));
-            write(request, KeyspaceEventType.SREM, keys.members(request, 3));
-            keys.writer().put(SET, request.key(2), request.length(2), 0);
-            write(request, KeyspaceEventType.SADD, keys.members(request, 3));
+            // One batch, so that the addition cannot be refused after the removal.
+            try {
+                keys.writer().remove(SET, request.key(1), request.length(1));
+                moved.add(keys.members(request, 3));
+                moved.event(KeyspaceEventType.SREM);
+                keys.writer().put(SET, request.key(2), request.length(2), 0);
+                moved.add(keys.members(request, 3));
+                moved.event(KeyspaceEventType.SADD);
+                request.access().batches().applyLocked(moved);
+            } finally {
+                moved.clear();
+            }
         }
         request.reply().integer(found);
     }

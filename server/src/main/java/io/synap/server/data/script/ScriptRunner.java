@@ -103,6 +103,9 @@ final class ScriptRunner {
             if (calls == null) {
                 calls = new ScriptCommandExecutor(call.loop(), running.control());
             }
+            if (flags != null && flags.contains(ScriptFlag.ALLOW_OOM)) {
+                access.transaction().markAdmitted();
+            }
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
             calls.begin(call.caller(), readsOnly, slot, oneSlot);
             if (!running.run(invocation, calls, mayYield, scripts.limits())) {

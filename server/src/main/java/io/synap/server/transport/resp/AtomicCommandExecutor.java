@@ -177,6 +177,13 @@ public final class AtomicCommandExecutor {
         if (command.writes()) {
             access.ensureServing();
             access.ensureTransactionCapacity();
+            // As in Redis. A first write that adds nothing, such as an overwrite, would let all later ones exceed the
+            // maximum.
+            if (isCapturing
+                    && !access.transaction().hasWritten()
+                    && command.spec().has(RedisCommandFlag.DENYOOM)) {
+                access.admitEntry(1, 0, 0);
+            }
         }
         access.begin(shardsOf(command.spec(), call.arguments()));
         try {

@@ -3,6 +3,7 @@ package io.synap.server.transport.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -44,6 +45,7 @@ public final class MultiExecTransaction {
     private long capacity;
     private long logBytes;
     private long growth;
+    private long messageGrowth;
     private long shards;
     private int firstSlot = -1;
     private int slot = CrossSlotCheck.NONE;
@@ -114,6 +116,7 @@ public final class MultiExecTransaction {
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         writes |= command.writes();
         growth += grows;
+        messageGrowth += spec.domain() == PermissionDomain.KV ? 0 : grows;
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
@@ -163,13 +166,19 @@ public final class MultiExecTransaction {
         if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
             return;
         }
-        if (growth > 0) {
+        if (messageGrowth > 0) {
+            access.admit(messageGrowth);
+        }
+        if (growth > messageGrowth) {
             access.admitEntry(growth, 0, 0);
         }
         int database = call.caller().client().database();
         long replyLimit = call.reply().limit();
         access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
+            if (growth > 0) {
+                access.transaction().markAdmitted();
+            }
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {

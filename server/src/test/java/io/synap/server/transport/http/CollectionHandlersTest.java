@@ -320,6 +320,20 @@ class CollectionHandlersTest {
     }
 
     @Test
+    void anAdmittedTransactionExecutesItsFirstWriteToo() throws IOException {
+        DataMemoryBudget budget = server.node().budget();
+        long usual = budget.maxBytes();
+        budget.change(budget.usedBytes() + 10_000, EvictionPolicy.NOEVICTION);
+        try {
+            String grow = "{'command':'kv.setrange','payload':{'key':'grown','offset':50000,'value':'x'}}";
+            assertThat(ask("transaction.run {'commands':[" + grow + "]}")).contains("50001");
+            assertThat(ask("transaction.run {'commands':[" + grow + "]}")).isEqualTo("OUT_OF_MEMORY");
+        } finally {
+            budget.change(usual, EvictionPolicy.NOEVICTION);
+        }
+    }
+
+    @Test
     void aTransactionCanSettleAMessageAndReadALargeValue() throws IOException {
         String large = "'" + "x".repeat(20_000) + "'";
         ask("kv.set {'key':'large','value':" + large + "}");

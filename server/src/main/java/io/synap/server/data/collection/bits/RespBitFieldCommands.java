@@ -94,8 +94,12 @@ final class RespBitFieldCommands {
         if (writes && onlyReads) {
             throw CollectionArgumentParser.error("BITFIELD_RO only supports the GET subcommand");
         }
-        if (writes && !request.hasLogSpace((count + 1L) * (EncodedOperation.PREFIX_BYTES_MAX + request.length(1)))) {
-            return;
+        if (writes) {
+            long logBytes = (count + 1L) * (EncodedOperation.PREFIX_BYTES_MAX + request.length(1));
+            request.access().transactionLimit().check(logBytes, "the writes, each with the key,");
+            if (!request.hasLogSpace(logBytes)) {
+                return;
+            }
         }
         event = KeyspaceEventType.SETBIT;
         overflow = Overflow.WRAP;

@@ -303,6 +303,9 @@ final class TransactionHandlers {
         if (ofKeys > 0) {
             access.admitEntry(ofKeys + ofMessages, 0, 0);
         }
+        if (ofKeys + ofMessages > 0) {
+            access.transaction().markAdmitted();
+        }
     }
 
     /**

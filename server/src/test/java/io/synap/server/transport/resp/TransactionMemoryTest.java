@@ -1,0 +1,131 @@
+package io.synap.server.transport.resp;
+
+import static io.synap.server.transport.resp.MultiExecTransactionTest.exec;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.engine.kv.EvictionPolicy;
+import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.node.DataMemoryBudget;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Transactions and scripts at {@code memory.max}: they do not stop halfway, and they exceed it by a bounded size. */
+@Timeout(60)
+final class TransactionMemoryTest {
+    private static final int MIB = 1 << 20;
+    private static final long OVERCOMMIT = 64L * MIB;
+
+    private final RespTestServer server = RespTestServer.onOneLoop();
+    private final DataMemoryBudget budget = server.node().budget();
+    private final RawRespConnection client = new RawRespConnection(server.port());
+
+    TransactionMemoryTest() throws IOException {}
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    private void leaveFree(long bytes) {
+        budget.change(budget.usedBytes() + bytes, EvictionPolicy.NOEVICTION);
+    }
+
+    private String eval(String script, Object argument) throws IOException {
+        return client.call("EVAL", script, "0", argument.toString());
+    }
+
+    @Test
+    void admittedTransactionExecutesItsFirstWriteToo() throws IOException {
+        client.call("RPUSH", "pending", "job");
+        leaveFree(60);
+
+        assertThat(exec(client, "XADD done 1-1 f job", "LPOP pending")).isEqualTo("*2\r\n$3\r\n1-1\r\n$3\r\njob\r\n");
+        assertThat(exec(client, "XADD done 2-1 f job")).startsWith("-EXECABORT");
+    }
+
+    @Test
+    void transactionIsRefusedAsAWholeAtTheLimitOfMessages() throws IOException {
+        client.call("XADD", "room", "*", "f", "x".repeat(100_000));
+        budget.change(MIB, EvictionPolicy.NOEVICTION);
+        budget.boundFamilies(5);
+
+        assertThat(exec(client, "INCR sent", "XADD room * f v"))
+                .startsWith("-EXECABORT")
+                .contains("memory.messages_percent_max");
+        assertThat(client.call("EXISTS", "sent")).isEqualTo(":0\r\n");
+    }
+
+    @Test
+    void scriptThatBeginsWithAnOverwriteIsRefusedAboveTheMaximum() throws IOException {
+        String enqueue = "redis.call('SET', 'last', ARGV[1]) return redis.call('SETRANGE', ARGV[1], 1999, 'x')";
+        client.call("SET", "last", "a");
+        leaveFree(1000);
+
+        assertThat(eval(enqueue, "b")).isEqualTo(":2000\r\n");
+        assertThat(eval(enqueue, "c")).startsWith("-OOM");
+        assertThat(client.call("GET", "last")).isEqualTo("$1\r\nb\r\n");
+        assertThat(eval("#!lua flags=allow-oom\n" + enqueue, "d")).isEqualTo(":2000\r\n");
+    }
+
+    @Test
+    void scriptsThatBeginWithARemovalShareOneOvercommitLimit() throws IOException {
+        client.call("RPUSH", "list", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12");
+        leaveFree(0);
+
+        for (int i = 0; i < 12; i++) {
+            eval("redis.call('SETRANGE', redis.call('LPOP', 'list'), ARGV[1], 'x')", 8 * MIB);
+        }
+        assertThat(-budget.freeBytes()).isBetween(OVERCOMMIT / 2, OVERCOMMIT);
+    }
+
+    @Test
+    void scriptCompletesFarAboveALoweredMaximum() throws IOException {
+        eval("for i = 1, 10 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB);
+        client.call("RPUSH", "pending", "job");
+        budget.change(MIB, EvictionPolicy.NOEVICTION);
+
+        assertThat(eval("return redis.call('RPUSH', 'active', redis.call('LPOP', 'pending'))", ""))
+                .isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void moveThatIsRefusedAtTheOvercommitLimitKeepsItsMember() throws IOException {
+        eval("for i = 1, 400 do redis.call('SADD', 'from', ('m'):rep(i)) end", "");
+        client.call("SET", "first", "1");
+        leaveFree(0);
+
+        assertThat(eval("""
+            redis.call('DEL', 'first')
+            local size, key = ARGV[1], 0
+            repeat
+              key = key + 1
+              if type(redis.pcall('SETRANGE', key, size, 'x')) == 'table' then size = math.floor(size / 2) end
+            until tonumber(size) < 100
+            for i = 400, 1, -1 do redis.pcall('SMOVE', 'from', 'to', ('m'):rep(i)) end
+            return redis.call('SCARD', 'from') + redis.call('SCARD', 'to')
+            """, 8 * MIB)).isEqualTo(":400\r\n");
+    }
+
+    @Test
+    void keysThatCanBeEvictedLaterDoNotLiftTheLimitOfAScript() throws IOException {
+        server.node().limit(new TransactionSizeLimit(MIB));
+        budget.change(16 * MIB, EvictionPolicy.ALLKEYS_LRU);
+
+        assertThat(eval("for i = 1, 16 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB))
+                .startsWith("-OOM");
+    }
+
+    @Test
+    void bitFieldThatWouldLogTooMuchChangesNothing() throws IOException {
+        server.node().limit(new TransactionSizeLimit(MIB));
+        String key = "k".repeat(10_000);
+
+        client.send("BITFIELD " + key + " INCRBY u8 0 1".repeat(200) + "\r\n");
+
+        assertThat(client.reply()).contains("limits.transaction_bytes_max");
+        assertThat(client.call("EXISTS", key)).isEqualTo(":0\r\n");
+    }
+}
