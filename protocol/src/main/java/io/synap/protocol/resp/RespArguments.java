@@ -1,5 +1,7 @@
 package io.synap.protocol.resp;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 import java.nio.charset.StandardCharsets;
@@ -14,12 +16,19 @@ public final class RespArguments {
     /** The maximum ranges kept allocated between requests. */
     private static final int KEPT_MAX = 16 * 1024;
 
+    /** The limit of {@link #countCopy}. A request can be larger than the heap, and a handler makes several copies of a text. */
+    private static final long COPIED_BYTES_MAX =
+            Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 16);
+
+    private static final int OBJECT_BYTES = 48;
+
     /** The memory of a copy. */
     private @Nullable NativeBuffer memory;
 
     private long base;
     private int[] ranges = new int[32];
     private int count;
+    private long copiedBytes;
 
     /** The number of arguments, the command's name included. */
     public int count() {
@@ -78,12 +87,34 @@ public final class RespArguments {
         return copy;
     }
 
+    /** @throws SynapException as {@link #countCopy} */
     public byte[] bytes(int index) {
+        countCopy(index);
         return RawMemory.toArray(address(index), length(index));
+    }
+
+    /**
+     * Counts an argument that the command copies to the heap. It must do so before its first change.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public void countCopy(int index) {
+        copiedBytes += OBJECT_BYTES + (long) length(index);
+        if (copiedBytes > COPIED_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the names, patterns and options of a command can take " + COPIED_BYTES_MAX + " bytes of the heap");
+        }
+    }
+
+    /** Starts an attempt to execute the command. */
+    public void resetCopies() {
+        copiedBytes = 0;
     }
 
     /** Removes all arguments. */
     public void begin() {
+        resetCopies();
         count = 0;
         if (ranges.length > KEPT_MAX) {
             ranges = new int[32];

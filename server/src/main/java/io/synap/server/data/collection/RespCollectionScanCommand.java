@@ -3,7 +3,6 @@ package io.synap.server.data.collection;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -65,7 +64,7 @@ public final class RespCollectionScanCommand {
                 }
             } else if (more && request.is(i, "MATCH")) {
                 i++;
-                match = new Glob(RawMemory.toArray(request.address(i), request.length(i)));
+                match = new Glob(request.arguments().bytes(i));
             } else if (!option.isEmpty() && request.is(i, option)) {
                 pairs = false;
             } else {

@@ -140,6 +140,9 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> reading) {
         RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
+            call.arguments().countCopy(i);
+        }
+        for (int i = 1; i < call.count(); i++) {
             ChannelPattern pattern = argument(call, i, reading);
             own.remove(pattern);
             confirm(call, own, pattern);

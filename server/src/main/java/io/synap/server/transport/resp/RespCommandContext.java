@@ -78,6 +78,7 @@ public final class RespCommandContext {
         String commandName = command.lowerName();
         caller = from;
         arguments = commandArguments;
+        arguments.resetCopies();
         name = commandName;
         postponed = false;
         atomic = access().isInTransaction();
@@ -97,7 +98,8 @@ public final class RespCommandContext {
     /** Calls the handler of the command that has started. */
     void execute(RespCommandEntry command) {
         ClientTrackingState tracking = caller().client().tracking();
-        if (tracking != null) {
+        // The first slice tracks all keys, and their invalidations wait for the reply.
+        if (tracking != null && progress == null) {
             tracking.beforeCommand(this, command);
         }
         if (!loop.shared().monitors().isEmpty() && progress == null) {

@@ -4,6 +4,7 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.codec.CaseInsensitiveNameTable;
@@ -103,7 +104,7 @@ public final class RespCommandTable {
 
     /** An argument as C prints it: up to a maximum length and its first zero byte. */
     public static String cText(RespArguments arguments, int index, int lengthMax) {
-        String text = arguments.latin1(index, lengthMax);
+        String text = arguments.latin1(index, Math.min(lengthMax, EncodedOperation.KEY_BYTES_MAX));
         int zero = text.indexOf('\0');
         return zero < 0 ? text : text.substring(0, zero);
     }

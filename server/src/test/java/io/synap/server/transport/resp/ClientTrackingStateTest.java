@@ -8,12 +8,14 @@ import io.lettuce.core.support.caching.CacheAccessor;
 import io.lettuce.core.support.caching.CacheFrontend;
 import io.lettuce.core.support.caching.ClientSideCaching;
 import io.synap.server.Eventually;
+import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ExpirySweeper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,22 @@ class ClientTrackingStateTest {
             }
         }
         return List.of(replies.toString(), messages.toString());
+    }
+
+    @Test
+    void readInSlicesTracksItsKeysOnce() throws IOException {
+        int keys = 150_000;
+        long evictedBefore = LimitHitCounter.TRACKED_KEYS.count();
+        try (RawRespConnection client = connect(2)) {
+            client.call("CLIENT", "TRACKING", "ON");
+            String[] exists = IntStream.rangeClosed(0, keys)
+                    .mapToObj(i -> i == 0 ? "EXISTS" : "sliced" + i)
+                    .toArray(String[]::new);
+
+            assertThat(client.call(exists)).isEqualTo(":0\r\n");
+            assertThat(LimitHitCounter.TRACKED_KEYS.count() - evictedBefore).isLessThan(keys);
+            client.call("CLIENT", "TRACKING", "OFF");
+        }
     }
 
     /** Commands with a semicolon between them are sent together. */

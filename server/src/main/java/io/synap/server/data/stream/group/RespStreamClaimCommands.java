@@ -45,6 +45,7 @@ final class RespStreamClaimCommands {
         List<Target.Id> ids = new ArrayList<>();
         int end = 5;
         while (end < call.count() && id.read(call.argument(end), 0)) {
+            call.arguments().countCopy(end);
             ids.add(new Target.Id(id.millis(), id.sequence()));
             end++;
         }

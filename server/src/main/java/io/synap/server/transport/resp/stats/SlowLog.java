@@ -63,10 +63,8 @@ public final class SlowLog {
         int shown = count > ARGUMENTS_MAX ? ARGUMENTS_MAX - 1 : count;
         for (int i = 0; i < shown; i++) {
             int more = arguments.length(i) - ARGUMENT_BYTES_MAX;
-            kept.add(
-                    more <= 0
-                            ? arguments.bytes(i)
-                            : bytes(arguments.latin1(i, ARGUMENT_BYTES_MAX) + "... (" + more + " more bytes)"));
+            kept.add(bytes(
+                    arguments.latin1(i, ARGUMENT_BYTES_MAX) + (more <= 0 ? "" : "... (" + more + " more bytes)")));
         }
         if (shown < count) {
             kept.add(bytes("... (" + (count - shown) + " more arguments)"));

@@ -1,0 +1,51 @@
+package io.synap.server.transport.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A request can be larger than the heap, so a command copies only a bounded part of it there. */
+@Timeout(60)
+final class OversizedArgumentsTest {
+    private static final RespTestServer SERVER = RespTestServer.start();
+
+    @AfterAll
+    static void stop() {
+        SERVER.close();
+    }
+
+    private static String call(String command, List<String> rest) throws IOException {
+        List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+        words.addAll(rest);
+        try (RawRespConnection client = new RawRespConnection(SERVER.port())) {
+            client.call("XGROUP", "CREATE", "room", "group", "0", "MKSTREAM");
+            client.call("HSET", "hash", "field", "value");
+            return client.call(words.toArray(String[]::new));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AUTH user", "KEYS", "HSCAN hash 0 MATCH", "UNSUBSCRIBE"})
+    void longTextIsRefused(String command) throws IOException {
+        assertThat(call(command, List.of("x".repeat(16 << 20)))).startsWith("-LIMITREACHED the names");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"INFO", "XCLAIM room group consumer 0"})
+    void manyShortTextsAreRefused(String command) throws IOException {
+        assertThat(call(command, Collections.nCopies(400_000, "1"))).startsWith("-LIMITREACHED the names");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"XPENDING room", "XINFO CONSUMERS room"})
+    void errorShowsOnlyTheStartOfALongName(String command) throws IOException {
+        assertThat(call(command, List.of("x".repeat(1 << 20))).length()).isLessThan(70_000);
+    }
+}
