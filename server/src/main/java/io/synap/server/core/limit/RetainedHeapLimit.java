@@ -33,6 +33,9 @@ public final class RetainedHeapLimit {
     /** The growth after which another full collection is worth its pause, in percent of the heap. */
     private static final int GROWTH_PERCENT = 4;
 
+    /** The usable part of a heap of 256 MiB, without a survivor space. */
+    private static final int DEFAULT_HEAP_MIB = 240;
+
     /** The TTL of a measurement, for refusals. */
     private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -127,6 +130,11 @@ public final class RetainedHeapLimit {
 
     private long percent(int percent) {
         return heapBytes / 100 * percent;
+    }
+
+    /** A limit of heap bytes that suits the default heap, reduced in proportion for a smaller one. */
+    public static long scaled(long bytes) {
+        return Math.min(bytes, bytes * (Runtime.getRuntime().maxMemory() >> 20) / DEFAULT_HEAP_MIB);
     }
 
     /** Whether nothing may be added that outlasts its request. */

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -41,7 +42,7 @@ public final class BlockedClientRegistry {
     private static final int NAME_OVERHEAD_BYTES = 256;
 
     /** The maximum memory of all waiters in bytes. A single command can name hundreds of thousands of rooms. */
-    static final long BYTES_MAX = 32L * 1024 * 1024;
+    static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     /** The limit of a queue's waiters woken in a row; each of them wakes another if messages are left. */
     static final int WOKEN_MAX = 64;

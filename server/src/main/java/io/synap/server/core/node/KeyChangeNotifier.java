@@ -8,6 +8,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class KeyChangeNotifier {
     /** The memory for the names that caches have read. Above it, old names count as changed. */
-    static final long TRACKED_BYTES_MAX = 32L << 20;
+    static final long TRACKED_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     /** Is called on any thread, usually under the lock of a shard. It must not wait. */
     public interface Observer {

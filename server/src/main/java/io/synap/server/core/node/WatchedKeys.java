@@ -9,6 +9,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -20,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoCloseable {
     /** The memory for the names of all watches in the table. The watches themselves take about as much. */
-    static final long BYTES_MAX = 24L << 20;
+    static final long BYTES_MAX = RetainedHeapLimit.scaled(24L << 20);
 
     private record Name(Bytes bytes, int database) {}
 

@@ -1,5 +1,6 @@
 package io.synap.server.core.notify;
 
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 public final class KeyspaceNotificationQueue {
     private static final Logger LOG = LoggerFactory.getLogger(KeyspaceNotificationQueue.class);
     /** Maximum size of the queue in bytes; above it, events are dropped and counted. */
-    static final long BYTES_MAX = 32L << 20;
+    static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     /** Bits of {@link KeyspaceEventFlags}; 0 if notifications are disabled. */
     private volatile int wanted;

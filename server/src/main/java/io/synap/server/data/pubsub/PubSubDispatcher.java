@@ -2,6 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PubSubDispatcher {
     /** Maximum size of the queue of an event loop; above it, messages are dropped. */
-    static final long BACKLOG_BYTES_MAX = 64L << 20;
+    static final long BACKLOG_BYTES_MAX = RetainedHeapLimit.scaled(64L << 20);
 
     /** Maximum size of the messages that the subscribers of a loop buffer before they write. */
     private static final long GATHERED_BYTES_MAX = 8L << 20;

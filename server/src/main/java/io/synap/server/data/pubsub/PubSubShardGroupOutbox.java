@@ -1,6 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import io.synap.server.cluster.sharding.ShardGroupRpcClient;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PubSubShardGroupOutbox {
     /** Above it, messages are dropped. */
-    static final long BYTES_MAX = 32L << 20;
+    static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupOutbox.class);
     private static final int MESSAGES_MAX = 500_000;

@@ -1,5 +1,7 @@
 package io.synap.server.data.pubsub;
 
+import io.synap.server.core.limit.RetainedHeapLimit;
+
 /**
  * Limits of the messages that wait for a slow subscriber.
  *
@@ -9,7 +11,7 @@ package io.synap.server.data.pubsub;
  */
 public record SlowSubscriberLimits(int messagesMax, long bytesMax, boolean dropOldest) {
     /** Maximum number of bytes for all subscriptions of an event loop; the subscription that exceeds it is too slow. */
-    static final long LOOP_BYTES_MAX = 32L << 20;
+    static final long LOOP_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     public static final SlowSubscriberLimits DEFAULTS = new SlowSubscriberLimits(10_000, 1 << 20, false);
 }

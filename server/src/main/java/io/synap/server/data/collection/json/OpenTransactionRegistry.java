@@ -3,6 +3,7 @@ package io.synap.server.data.collection.json;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.security.ClientIdentity;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ public final class OpenTransactionRegistry {
     static final int OPEN_MAX = 10_000;
     static final int OPEN_PER_ACCOUNT_MAX = 1_000;
     static final long BYTES_MAX = 4L << 20;
-    static final long ALL_BYTES_MAX = 32L << 20;
+    static final long ALL_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
     static final long IDLE_MILLIS = 60_000;
     static final long KEPT_MILLIS = 600_000;
 
