@@ -11,7 +11,11 @@ public record FunctionLibrary(String name, LuaScript script, List<Function> func
     static final int FUNCTIONS_MAX = 1000;
 
     /** A function's registered metadata. */
-    public record Function(String name, @Nullable String description, Set<ScriptFlag> flags) {}
+    public record Function(String name, @Nullable String description, Set<ScriptFlag> flags) {
+        int bytes() {
+            return name.length() + (description == null ? 0 : description.length());
+        }
+    }
 
     /**
      * Runs the code of a library to learn its functions.
@@ -56,6 +60,12 @@ public record FunctionLibrary(String name, LuaScript script, List<Function> func
             throw LuaScript.error("Engine '" + words.getFirst().substring(2) + "' not found");
         }
         return name;
+    }
+
+    /** The size of its texts. Short code can register long ones. */
+    long bytes() {
+        return script.code().length
+                + functions.stream().mapToLong(Function::bytes).sum();
     }
 
     /** Whether another library has the same code. */

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 public final class FunctionLibraryStore {
     public static final int BYTES_MAX = 2 << 20;
 
+    static final String TOO_LARGE = "all libraries together can have " + BYTES_MAX + " bytes";
+
     private static final String HEAD = "functions";
     private static final long PENDING_BYTES_MAX = 16L << 20;
     private static final int CHANGE_BYTES = 1024;
@@ -165,11 +167,14 @@ public final class FunctionLibraryStore {
     static byte[] checked(Map<String, FunctionLibrary> libraries) {
         var _ = functions(libraries);
         byte[] all = encode(libraries.values());
-        if (all.length > BYTES_MAX) {
-            throw new SynapException(
-                    ErrorCode.LIMIT_REACHED, "all libraries together can have " + BYTES_MAX + " bytes");
-        }
+        checkSize(all.length);
         return all;
+    }
+
+    static void checkSize(long bytes) {
+        if (bytes > BYTES_MAX) {
+            throw new SynapException(ErrorCode.LIMIT_REACHED, TOO_LARGE);
+        }
     }
 
     private Head head() {

@@ -189,6 +189,9 @@ final class LuaSandbox {
         if (registered.size() >= FunctionLibrary.FUNCTIONS_MAX) {
             throw LuaError.reply("ERR a library can have at most " + FunctionLibrary.FUNCTIONS_MAX + " functions");
         }
+        if (registered.stream().mapToLong(FunctionLibrary.Function::bytes).sum() > FunctionLibraryStore.BYTES_MAX) {
+            throw LuaError.reply("ERR " + FunctionLibraryStore.TOO_LARGE);
+        }
         registered.add(new FunctionLibrary.Function(
                 frame.text(1), frame.type(2) == LuaCApi.STRING ? frame.text(2) : null, flags));
         return 0;

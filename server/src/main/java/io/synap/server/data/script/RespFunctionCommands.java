@@ -106,7 +106,7 @@ final class RespFunctionCommands {
         boolean replaces = call.count() > 3;
         FunctionLibrary library = FunctionLibrary.of(
                 RespScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
-        change(call, reply -> reply.bulk(library.name()), all -> {
+        change(call, List.of(library), reply -> reply.bulk(library.name()), all -> {
             if (displaces(all, library) && !replaces) {
                 throw RespCommandContext.error("Library '" + library.name() + "' already exists");
             }
@@ -124,7 +124,7 @@ final class RespFunctionCommands {
 
     private void delete(RespCommandContext call) {
         String name = call.arguments().latin1(2, LuaScript.BYTES_MAX);
-        change(call, RespReplyEncoder::ok, all -> {
+        change(call, List.of(), RespReplyEncoder::ok, all -> {
             if (all.remove(name) == null && !libraries.isShared()) {
                 throw RespCommandContext.error("Library not found");
             }
@@ -138,7 +138,7 @@ final class RespFunctionCommands {
         if (!RespScriptCommands.hasFlushMode(call)) {
             throw RespCommandContext.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
         }
-        change(call, RespReplyEncoder::ok, Map::clear);
+        change(call, List.of(), RespReplyEncoder::ok, Map::clear);
     }
 
     private void restore(RespCommandContext call) {
@@ -152,7 +152,7 @@ final class RespFunctionCommands {
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
         List<FunctionLibrary> restored = read(call.arguments().bytes(2));
-        change(call, RespReplyEncoder::ok, all -> {
+        change(call, restored, RespReplyEncoder::ok, all -> {
             if (flushes) {
                 all.clear();
             }
@@ -170,12 +170,15 @@ final class RespFunctionCommands {
         }
         List<FunctionLibrary> restored = new ArrayList<>();
         long began = System.nanoTime();
+        long bytes = 0;
         try {
             for (byte[] code : RdbDumpPayload.libraries(payload, FunctionLibraryStore.BYTES_MAX)) {
                 if (System.nanoTime() - began > RESTORE_NANOS_MAX) {
                     throw RespCommandContext.error("the libraries take too long to load; load them one by one");
                 }
                 restored.add(FunctionLibrary.of(code, runner.interpreter(), scripts.limits()));
+                bytes += restored.getLast().bytes();
+                FunctionLibraryStore.checkSize(bytes);
             }
         } catch (RdbException wrong) {
             throw RespCommandContext.error(String.valueOf(wrong.getMessage()));
@@ -184,8 +187,13 @@ final class RespFunctionCommands {
     }
 
     private void change(
-            RespCommandContext call, Consumer<RespReplyEncoder> answer, Consumer<Map<String, FunctionLibrary>> change) {
-        CompletionStage<?> done = libraries.change(call.arguments().bytesFrom(0), change);
+            RespCommandContext call,
+            List<FunctionLibrary> added,
+            Consumer<RespReplyEncoder> answer,
+            Consumer<Map<String, FunctionLibrary>> change) {
+        long bytes = call.arguments().bytesFrom(0)
+                + added.stream().mapToLong(FunctionLibrary::bytes).sum();
+        CompletionStage<?> done = libraries.change(bytes, change);
         call.caller().suspend().completeAfter(done, (reply, _) -> answer.accept(reply));
     }
 

@@ -2,11 +2,14 @@ package io.synap.server.data.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.rdb.RdbDumpPayload;
 import io.synap.server.Eventually;
 import io.synap.server.transport.resp.RawRespConnection;
 import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -380,5 +383,25 @@ class ScriptLimitsTest {
             eval("--" + "x".repeat(1_000_000) + i);
         }
         assertThat(client.call("SCRIPT", "EXISTS", loaded, first)).isEqualTo("*2\r\n:1\r\n:0\r\n");
+    }
+
+    @Test
+    void registeredFunctionsCountForTheSizeOfTheLibrariesWhileTheyAreLoaded() throws IOException {
+        String library = """
+            #!lua name=%1$s
+            local text = ('x'):rep(65536)
+            for i = 1, %2$d do
+              redis.register_function{function_name = '%1$s' .. i, callback = function() end, description = text}
+            end
+            """;
+        assertThat(client.call("FUNCTION", "LOAD", library.formatted("a", 40) + "error('too late')"))
+                .contains("all libraries together");
+
+        byte[] payload =
+                RdbDumpPayload.ofLibraries(Stream.of(library.formatted("a", 20), library.formatted("b", 20), "too late")
+                        .map(code -> code.getBytes(StandardCharsets.UTF_8))
+                        .toList());
+        assertThat(client.call("FUNCTION", "RESTORE", new String(payload, StandardCharsets.ISO_8859_1)))
+                .contains("all libraries together");
     }
 }
