@@ -37,6 +37,19 @@ final class MessagesMemoryTest {
     }
 
     @Test
+    void copiesOfARoomCountItsGroups() throws IOException {
+        SynapServer server = TestServer.start("persistence.enabled=false", "limits.groups_max=2");
+        try (RespClient client = new RespClient(server.respPort())) {
+            client.call("XGROUP", "CREATE", "room", "group", "0", "MKSTREAM");
+
+            assertThat(client.call("COPY", "room", "second")).isEqualTo(1L);
+            assertThat(client.call("COPY", "room", "third")).asString().contains("limits.groups_max");
+        } finally {
+            server.close();
+        }
+    }
+
+    @Test
     void keysKeepWhatMessagesMayNotTake() throws IOException {
         SynapConfig config = SynapConfig.load(
                 null,

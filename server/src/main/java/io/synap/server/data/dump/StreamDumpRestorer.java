@@ -18,7 +18,6 @@ import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.rdb.RdbValueElement;
 import io.synap.protocol.rdb.RdbValueElement.StreamId;
-import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.value.NativeByteString;
@@ -231,11 +230,6 @@ final class StreamDumpRestorer {
             limits.ensureRoom(engine);
         }
         RoomConsumerGroups removed = replaced == null ? null : replaced.groups();
-        int added = groups.size() - (removed == null ? 0 : removed.size());
-        if (added > 0 && engine.sharedGroupCount() + added > groupLimits.groupsMax()) {
-            throw LimitHitCounter.GROUPS.refuses(new SynapException(
-                    ErrorCode.LIMIT_REACHED,
-                    "there can be at most " + groupLimits.groupsMax() + " groups (limits.groups_max)"));
-        }
+        limits.ensureGroups(engine, groups.size() - (removed == null ? 0 : removed.size()));
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.data.kv;
 
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.RoomTable;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -158,8 +159,8 @@ final class RespKeyCommands {
         if (call.same(1, target) && database == call.access().database()) {
             throw RespCommandContext.error("source and destination objects are the same");
         }
-        if (kind == Kind.COPY && isRoom(call)) {
-            streams.ensureRoom(call.loop().node().engine());
+        if (kind == Kind.COPY) {
+            ensureRoomCanBeCopied(call);
         }
         Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
         if (move != null) {
@@ -167,10 +168,15 @@ final class RespKeyCommands {
         }
     }
 
-    private static boolean isRoom(RespCommandContext call) {
-        boolean found = call.access().openRoom(call.key(1), call.length(1)) != null;
+    private void ensureRoomCanBeCopied(RespCommandContext call) {
+        StreamRoom room = call.access().openRoom(call.key(1), call.length(1));
+        RoomConsumerGroups groups = room == null ? null : room.groups();
+        int groupCount = groups == null ? 0 : groups.size();
         call.access().close();
-        return found;
+        if (room != null) {
+            streams.ensureRoom(call.loop().node().engine());
+            streams.ensureGroups(call.loop().node().engine(), groupCount);
+        }
     }
 
     /** Null if the command has to wait for the log. */

@@ -55,6 +55,14 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
         }
     }
 
+    /** @throws SynapException LIMIT_REACHED if the node cannot have so many more shared groups */
+    public void ensureGroups(StorageEngine engine, int added) {
+        if (added > 0 && engine.sharedGroupCount() + added > groupsMax) {
+            throw LimitHitCounter.GROUPS.refuses(new SynapException(
+                    ErrorCode.LIMIT_REACHED, "there can be at most " + groupsMax + " groups (limits.groups_max)"));
+        }
+    }
+
     /** @throws SynapException INVALID_ARGUMENT, which names the argument and its range */
     static void checkRange(String argument, long value, long min, long max) {
         if (value < min || value > max) {
