@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back,
  * because the other group may serve the shard already: each leader of this group attempts again until that group
- * confirms it.
+ * confirms it, or is declared lost.
  */
 final class MigrationSource {
 

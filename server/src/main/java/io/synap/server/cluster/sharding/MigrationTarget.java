@@ -175,11 +175,15 @@ final class MigrationTarget {
         return out -> out.writeLong(step[0]);
     }
 
+    /** Its count follows from the time, because the highest one may be known only to a group that is lost. */
+    static ShardPlacement takenOver(DataNode node) {
+        return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
+    }
+
     /** Serves shards without their data. */
     Body takeOver(DataInputStream in) throws IOException, InterruptedException {
         long shards = in.readLong();
-        // By the time, because the highest number may be known only to a group that is lost.
-        ShardPlacement served = new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
+        ShardPlacement served = takenOver(node);
         writer.commit(shards, operations -> {
             for (long rest = shards; rest != 0; rest &= rest - 1) {
                 int index = Long.numberOfTrailingZeros(rest);

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -111,12 +112,16 @@ public final class ShardGroupAdmin {
     }
 
     /**
-     * Lets a group serve, without their data, the shards that no group has that answers; returns their number.
+     * Lets a group serve, without their data, the shards that no group has that answers; returns their number. A shard that
+     * was leaving for a lost group stays in its source, with its data.
      *
      * @param lost the groups that are given up; all others must answer
      */
     public int takeOver(int to, List<Integer> lost) throws IOException {
+        var _ = known(to);
         long missing = -1L;
+        Map<Integer, Long> leaving = new TreeMap<>();
+        boolean isInCutover = false;
         for (GroupOverview each : list()) {
             ShardGroupStatus state = each.state();
             if ((state == null) != lost.contains(each.number())) {
@@ -126,17 +131,35 @@ public final class ShardGroupAdmin {
                                 : " answers, so it is not lost"));
             }
             if (state != null && state.leaving() != 0) {
-                throw new RpcRefusedException("a shard is moving from group " + each.number() + "; retry later");
+                leaving.put(each.number(), state.leaving());
             }
             for (int shard : state == null ? Set.<Integer>of() : state.moves().keySet()) {
+                isInCutover |= (missing & 1L << shard) == 0;
                 missing &= ~(1L << shard);
             }
         }
+        for (Map.Entry<Integer, Long> each : leaving.entrySet()) {
+            if (lost.isEmpty() || isInCutover) {
+                throw ShardMigrationScheduler.stillMoving(each.getKey());
+            }
+            abortMigrations(each.getKey(), each.getValue(), lost);
+        }
         long shards = missing;
-        try (ShardLeaderClient client = clients.of(known(to))) {
+        try (ShardLeaderClient client = clients.of(to)) {
             var _ = client.call(MigrationTarget.TAKE_OVER, out -> out.writeLong(shards));
         }
         return Long.bitCount(shards);
+    }
+
+    private void abortMigrations(int source, long shards, List<Integer> lost) throws IOException {
+        try (ShardLeaderClient client = clients.of(source)) {
+            var _ = client.call(ShardMigrationScheduler.ABORT, out -> {
+                out.writeLong(shards);
+                for (int group : lost) {
+                    out.writeInt(group);
+                }
+            });
+        }
     }
 
     private int known(int group) {

@@ -111,6 +111,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         handlers.put(MigrationFileReceiver.CHUNK, files::receiveChunk);
         handlers.put(MigrationTarget.TAKE_OVER, migrationTarget::takeOver);
         handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
+        handlers.put(ShardMigrationScheduler.ABORT, migrations::abort);
         handlers.put(TopologyChangeExecutor.ADD, changes::add);
         handlers.put(TopologyChangeExecutor.JOIN, changes::join);
         handlers.put(TopologyChangeExecutor.REMOVE, changes::remove);

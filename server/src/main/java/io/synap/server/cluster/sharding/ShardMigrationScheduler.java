@@ -1,6 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.log.OperationLog;
@@ -8,12 +9,15 @@ import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +26,7 @@ import org.slf4j.LoggerFactory;
 final class ShardMigrationScheduler {
 
     static final String MOVE = "move shard";
+    static final String ABORT = "abort moves to lost groups";
 
     /** The response to {@link #MOVE} while the shard is still here. */
     static final long IN_PROGRESS = -1;
@@ -130,6 +135,41 @@ final class ShardMigrationScheduler {
             }
             throw failed;
         }
+    }
+
+    /** Serves the shards again that are leaving for lost groups, which never confirm a migration. */
+    Body abort(DataInputStream in) throws IOException, InterruptedException {
+        long shards = in.readLong();
+        Set<Integer> lost = new HashSet<>();
+        while (in.available() > 0) {
+            lost.add(in.readInt());
+        }
+        ensureOnlyMovesTo(lost);
+        writer.commit(shards, operations -> {
+            for (long rest = shards; rest != 0; rest &= rest - 1) {
+                int shard = Long.numberOfTrailingZeros(rest);
+                ShardPlacement current = node.engine().shard(shard).placement();
+                if (current.state() == State.LEAVING && lost.contains(current.group())) {
+                    operations.execute(shard, new ShardControlOperation.Place(MigrationTarget.takenOver(node)));
+                }
+            }
+        });
+        LOG.warn("the migrations to the lost groups {} are aborted", lost);
+        return Body.NONE;
+    }
+
+    private synchronized void ensureOnlyMovesTo(Set<Integer> lost) throws RpcRefusedException {
+        Attempt last = attempt;
+        if ((last != null && !last.end().isDone() && !lost.contains(last.to()))
+                || IntStream.range(0, HashSlots.SHARDS)
+                        .mapToObj(shard -> node.engine().shard(shard).placement())
+                        .anyMatch(each -> each.state() == State.LEAVING && !lost.contains(each.group()))) {
+            throw stillMoving(node.groups().self());
+        }
+    }
+
+    static RpcRefusedException stillMoving(int source) {
+        return new RpcRefusedException("a shard is moving from group " + source + "; retry later");
     }
 
     /** Continues with a shard that is leaving, if nothing else moves. */
