@@ -52,6 +52,11 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         return new SharedTopic(name, State.DELETING, partitions, createdMillis, id, settings);
     }
 
+    /** What the groups keep of a deleted topic. The id is not enough: a later topic that a deletion spares inherits it. */
+    public long tombstone() {
+        return id + createdMillis;
+    }
+
     /** The shards of its name and of its partitions; bit i is shard i. */
     public long shards() {
         return shards(name, partitions);

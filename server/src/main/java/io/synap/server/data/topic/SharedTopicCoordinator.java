@@ -20,6 +20,7 @@ import io.synap.server.data.topic.SharedTopicCopyStore.Copies;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * the next request, or the background thread of any later leader, completes an interrupted change.
  *
  * <p>Any group can have been restored from a backup. So group 1 adopts the active topics that it does not know, and the
- * missing parts of active topics are created again.
+ * missing parts of active topics are created again. A topic for which any group has a tombstone is deleted again.
  */
 public final class SharedTopicCoordinator {
     static final String CREATE = "create topic";
@@ -372,16 +373,28 @@ public final class SharedTopicCoordinator {
         }
     }
 
-    /** Reads a group's copies, and stores the active ones that were created after this group's backup. */
+    /** Reads a group's copies, and stores the creations and deletions that one of the two groups has lost in a restore. */
     private Copies listAndAdopt(int group) throws IOException, InterruptedException {
         long version = store.version();
-        Copies present = Copies.read(rpcClient.call(group, SharedTopicCopyStore.LIST, Body.NONE));
-        List<SharedTopic> adopted =
-                present.topics().values().stream().filter(this::isUnknown).toList();
-        for (List<SharedTopic> page : pages(adopted)) {
+        DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST, Body.NONE);
+        Copies present = Copies.read(response);
+        Set<Long> tombstones = SharedTopicCopyStore.readTombstones(response.readAllBytes());
+        tombstones.addAll(store.tombstones());
+        Map<Bytes, SharedTopic> adopted = new HashMap<>();
+        for (SharedTopic own : table.all().values()) {
+            if (own.state() != State.DELETING && tombstones.contains(own.tombstone())) {
+                adopted.put(own.name(), own.deleting());
+            }
+        }
+        for (SharedTopic copy : present.topics().values()) {
+            if (isUnknown(copy)) {
+                adopted.put(copy.name(), tombstones.contains(copy.tombstone()) ? copy.deleting() : copy);
+            }
+        }
+        for (List<SharedTopic> page : pages(List.copyOf(adopted.values()))) {
             needsRepair.set(true);
             version = store.update(version, page, List.of());
-            LOG.warn("group 1 has adopted {} topics from group {}", page.size(), group);
+            LOG.warn("group 1 adopts or deletes {} topics, because it or group {} was restored", page.size(), group);
         }
         return present;
     }

@@ -17,11 +17,14 @@ import io.synap.server.core.topology.SharedTopicTable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +37,10 @@ final class SharedTopicCopyStore {
     static final String LIST = "list shared topics";
     static final String UPDATE = "update shared topics";
 
-    /** The system record whose version is that of the copies. */
+    /** The system record whose version is that of the copies. Its value has the tombstones, each an i64, the oldest first. */
     private static final String VERSION_RECORD = "topics";
+
+    private static final int TOMBSTONES_MAX = 4096;
 
     private static final int OVERHEAD_BYTES = 512;
 
@@ -64,10 +69,12 @@ final class SharedTopicCopyStore {
     void serve() {
         rpcClient.on(LIST, request -> {
             Copies copies = copies();
+            byte[] tombstones = encodedTombstones();
             rpcClient.awaitCommitted();
             return out -> {
                 out.writeLong(copies.version());
                 writeTopics(out, copies.topics().values());
+                out.write(tombstones);
             };
         });
         rpcClient.on(UPDATE, request -> {
@@ -84,6 +91,38 @@ final class SharedTopicCopyStore {
     long version() {
         SystemRecordState record = node.records().get(VERSION_RECORD);
         return record == null ? 0 : record.version();
+    }
+
+    /** The {@linkplain SharedTopic#tombstone tombstones} of the last topics whose deletion has begun. */
+    SequencedSet<Long> tombstones() {
+        return readTombstones(encodedTombstones());
+    }
+
+    /** @param encoded the rest of a response to {@link #LIST}, after its {@link Copies}; empty from a version without tombstones */
+    static SequencedSet<Long> readTombstones(byte[] encoded) {
+        SequencedSet<Long> ids = new LinkedHashSet<>();
+        for (ByteBuffer rest = ByteBuffer.wrap(encoded); rest.hasRemaining(); ) {
+            ids.add(rest.getLong());
+        }
+        return ids;
+    }
+
+    private byte[] encodedTombstones() {
+        SystemRecordState record = node.records().get(VERSION_RECORD);
+        return record == null ? new byte[0] : record.value().toArray();
+    }
+
+    private Bytes tombstonesAfter(List<SharedTopic> written) {
+        SequencedSet<Long> ids = tombstones();
+        written.stream()
+                .filter(each -> each.state() == SharedTopic.State.DELETING)
+                .forEach(each -> ids.add(each.tombstone()));
+        while (ids.size() > TOMBSTONES_MAX) {
+            var _ = ids.removeFirst();
+        }
+        ByteBuffer encoded = ByteBuffer.allocate(Long.BYTES * ids.size());
+        ids.forEach(encoded::putLong);
+        return Bytes.of(encoded.array());
     }
 
     private synchronized Copies copies() {
@@ -106,7 +145,7 @@ final class SharedTopicCopyStore {
             throws IOException, InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
         batch.clear();
-        batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), Bytes.EMPTY, expectedVersion));
+        batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(written), expectedVersion));
         for (SharedTopic each : written) {
             batch.add(new SystemRecordOperation.Put(
                     SharedTopicTable.recordOf(each.name()),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shared topics when a shard group is restored, lost, down or without disk space. */
 @Timeout(120)
@@ -65,6 +68,43 @@ class TopicRecoveryTest {
         assertThat(cluster.counts(2, "kept")).containsExactly(0, 0, 1, 0);
         assertThat(cluster.get(1, "/topics/kept").at("/retention/count").asInt())
                 .isEqualTo(7);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void topicDeletedAfterTheBackupOfOneGroupStaysDeleted(int restored) throws IOException {
+        cluster.createSpread("kept");
+        cluster.publish(1, "kept", 0, "x");
+        cluster.publish(1, "kept", 2, "x");
+        backUp(restored);
+        startAgain(restored);
+        cluster.ok(1, "DELETE", "/topics/kept", "");
+
+        restore(restored);
+
+        Eventually.until(() -> groups.node(2).groups().sharedTopics().isEmpty() && table().isEmpty());
+        assertThat(cluster.get(1, "/topics").findValuesAsText("topic")).isEmpty();
+        assertThat(cluster.get(2, "/streams").toString()).doesNotContain("kept");
+    }
+
+    @Test
+    void shardThatWasLeavingForALostGroupKeepsItsData() throws Exception {
+        groups.move("{lost}", 2);
+        groups.call(1, "SET", "{leaving}key", "value");
+        stopUntilNoticed(2);
+        new ShardMigrationCommitter(groups.node(1))
+                .setPlacement(
+                        ShardGroupCluster.shardOf("leaving"),
+                        ShardPlacement.FIRST,
+                        new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
+
+        assertThat(cluster.ok(1, "POST", "/cluster/take-over", "{'group':1,'lost':[2]}"))
+                .hasToString("{\"shards\":1}");
+
+        assertThat(groups.call(1, "GET", "{leaving}key")).isEqualTo("value");
+        assertThat(groups.call(1, "SET", "{lost}key", "value")).isEqualTo("OK");
+        Eventually.untilAskingRarely(() -> cluster.request(1, "POST", "/cluster/remove-group", "{'group':2}")
+                .startsWith("200"));
     }
 
     /** "solo" is created again within group 2, so no group has a copy of it. */
