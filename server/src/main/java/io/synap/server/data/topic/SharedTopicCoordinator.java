@@ -101,7 +101,7 @@ public final class SharedTopicCoordinator {
     public static void connect(ShardGroupRpcClient rpcClient, TopicLimits limits) {
         SharedTopicCoordinator coordinator = new SharedTopicCoordinator(rpcClient);
         coordinator.store.serve();
-        TopicPartExecutor.serve(rpcClient, limits);
+        TopicPartExecutor.serve(rpcClient, limits, coordinator.store);
         RemotePartitionStats.serve(rpcClient);
         coordinator.on(CREATE, in -> coordinator.create(SharedTopic.read(in)));
         coordinator.on(

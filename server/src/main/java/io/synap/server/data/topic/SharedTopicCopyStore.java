@@ -93,7 +93,7 @@ final class SharedTopicCopyStore {
         return record == null ? 0 : record.version();
     }
 
-    /** The {@linkplain SharedTopic#tombstone tombstones} of the last topics whose deletion has begun. */
+    /** The {@linkplain SharedTopic#tombstone tombstones} of the last topics whose deletion this group has completed. */
     SequencedSet<Long> tombstones() {
         return readTombstones(encodedTombstones());
     }
@@ -112,11 +112,14 @@ final class SharedTopicCopyStore {
         return record == null ? new byte[0] : record.value().toArray();
     }
 
-    private Bytes tombstonesAfter(List<SharedTopic> written) {
+    private Bytes tombstonesAfter(List<Bytes> removed) {
         SequencedSet<Long> ids = tombstones();
-        written.stream()
-                .filter(each -> each.state() == SharedTopic.State.DELETING)
-                .forEach(each -> ids.add(each.tombstone()));
+        for (Bytes name : removed) {
+            SharedTopic copy = node.groups().sharedTopics().find(name);
+            if (copy != null && copy.state() == SharedTopic.State.DELETING) {
+                ids.add(copy.tombstone());
+            }
+        }
         while (ids.size() > TOMBSTONES_MAX) {
             var _ = ids.removeFirst();
         }
@@ -145,7 +148,7 @@ final class SharedTopicCopyStore {
             throws IOException, InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
         batch.clear();
-        batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(written), expectedVersion));
+        batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
         for (SharedTopic each : written) {
             batch.add(new SystemRecordOperation.Put(
                     SharedTopicTable.recordOf(each.name()),

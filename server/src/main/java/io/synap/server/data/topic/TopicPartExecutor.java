@@ -53,7 +53,7 @@ final class TopicPartExecutor {
         this.shards = shards;
     }
 
-    static void serve(ShardGroupRpcClient rpcClient, TopicLimits limits) {
+    static void serve(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
         rpcClient.onShards(FIND, (access, shards, in, out) -> {
             out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
         });
@@ -61,7 +61,9 @@ final class TopicPartExecutor {
                 CHECK,
                 (access, shards, in, out) -> new TopicPartExecutor(access, limits, shards).check(SharedTopic.read(in)));
         rpcClient.onShards(
-                EXECUTE, (access, shards, in, out) -> new TopicPartExecutor(access, limits, shards).answer(in, out));
+                EXECUTE,
+                (access, shards, in, out) ->
+                        new TopicPartExecutor(access, limits, shards).answer(in, out, copies.tombstones()));
     }
 
     /** Asks the group that serves the shard of the topic's name. */
@@ -87,11 +89,17 @@ final class TopicPartExecutor {
         return stored;
     }
 
-    private void answer(DataInputStream in, DataOutputStream out) throws IOException, InterruptedException {
+    private void answer(DataInputStream in, DataOutputStream out, Set<Long> tombstones)
+            throws IOException, InterruptedException {
         for (SharedTopic topic : SharedTopicCopyStore.readTopics(in)) {
             switch (topic.state()) {
                 case CREATING -> create(topic);
-                case DELETING -> delete(topic);
+                case DELETING -> {
+                    // A deletion is repeated for a restored group. In the others, these names can have later rooms.
+                    if (!tombstones.contains(topic.tombstone())) {
+                        delete(topic);
+                    }
+                }
                 case SHARING -> ensureCurrent(topic);
                 case ACTIVE -> repair(topic);
             }

@@ -79,12 +79,14 @@ class TopicRecoveryTest {
         backUp(restored);
         startAgain(restored);
         cluster.ok(1, "DELETE", "/topics/kept", "");
+        String laterRoom = restored == 1 ? "kept/2" : "kept/0";
+        groups.call(3 - restored, "XADD", laterRoom, "*", "f", "v");
 
         restore(restored);
 
         Eventually.until(() -> groups.node(2).groups().sharedTopics().isEmpty() && table().isEmpty());
         assertThat(cluster.get(1, "/topics").findValuesAsText("topic")).isEmpty();
-        assertThat(cluster.get(2, "/streams").toString()).doesNotContain("kept");
+        assertThat(cluster.get(2, "/streams").findValuesAsText("room")).containsExactly(laterRoom);
     }
 
     @Test
