@@ -80,13 +80,18 @@ class TopicRecoveryTest {
         startAgain(restored);
         cluster.ok(1, "DELETE", "/topics/kept", "");
         String laterRoom = restored == 1 ? "kept/2" : "kept/0";
-        groups.call(3 - restored, "XADD", laterRoom, "*", "f", "v");
+        assertThat(groups.call(3 - restored, "XADD", laterRoom, "1-1", "f", "v"))
+                .isEqualTo("1-1");
 
         restore(restored);
 
         Eventually.until(() -> groups.node(2).groups().sharedTopics().isEmpty() && table().isEmpty());
         assertThat(cluster.get(1, "/topics").findValuesAsText("topic")).isEmpty();
-        assertThat(cluster.get(2, "/streams").findValuesAsText("room")).containsExactly(laterRoom);
+        assertThat(groups.call(3 - restored, "XLEN", laterRoom)).isEqualTo(1L);
+        assertThat(Stream.of("kept/0", "kept/1", "kept/2", "kept/3"))
+                .filteredOn(room -> !cluster.request(1, "GET", "/streams/" + room.replace("/", "%2F"), "")
+                        .startsWith("404"))
+                .containsExactly(laterRoom);
     }
 
     @Test
