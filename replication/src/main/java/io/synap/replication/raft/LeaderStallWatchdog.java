@@ -1,14 +1,9 @@
 package io.synap.replication.raft;
 
-import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
-import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +19,6 @@ final class LeaderStallWatchdog {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStallWatchdog.class);
     private static final long READY_SECONDS_MAX = 10;
     private static final long STALLED_SECONDS_MAX = 5;
-    private static final long STEP_DOWN_MILLIS_MAX = 5_000;
     private static final Executor LATER =
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
@@ -43,7 +37,7 @@ final class LeaderStallWatchdog {
     private void checkLater(WeakReference<RaftServer.Division> running, long term) {
         LATER.execute(() -> {
             RaftServer.Division member = running.get();
-            if (member == null || !leads(member.getInfo(), term)) {
+            if (member == null || !RaftLeadershipTransfer.leads(member.getInfo(), term)) {
                 return;
             }
             long applied = member.getInfo().getLastAppliedIndex();
@@ -54,14 +48,11 @@ final class LeaderStallWatchdog {
             String reason = afterSecond(member.getInfo().isLeaderReady(), applied, waitsForLeader);
             if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
                 LOG.warn("this server {}, so it steps down", reason);
-                stepDown(member);
+                // Only a leader that is ready can name its successor.
+                RaftLeadershipTransfer.stepDown(member);
             }
             checkLater(running, term);
         });
-    }
-
-    private static boolean leads(DivisionInfo now, long term) {
-        return now.isAlive() && now.isLeader() && now.getCurrentTerm() == term;
     }
 
     /**
@@ -78,24 +69,5 @@ final class LeaderStallWatchdog {
             return seconds < READY_SECONDS_MAX ? null : "was elected " + seconds + " seconds ago and cannot serve yet";
         }
         return stalledSeconds < STALLED_SECONDS_MAX ? null : "has waited " + stalledSeconds + " seconds for its disk";
-    }
-
-    /** Only a leader that is ready can name its successor, so the members elect one. If that is this one, its time begins again. */
-    private static void stepDown(RaftServer.Division member) {
-        try {
-            RaftClientReply reply = member.getRaftServer()
-                    .transferLeadership(new TransferLeadershipRequest(
-                            ClientId.randomId(),
-                            member.getId(),
-                            member.getMemberId().getGroupId(),
-                            0,
-                            null,
-                            STEP_DOWN_MILLIS_MAX));
-            if (!reply.isSuccess()) {
-                throw reply.getException();
-            }
-        } catch (IOException failed) {
-            LOG.warn("this server cannot step down", failed);
-        }
     }
 }

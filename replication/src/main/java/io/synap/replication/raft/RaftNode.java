@@ -35,7 +35,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -61,8 +60,6 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     /** Where Ratis keeps the last configuration entry. */
     private static final String MEMBERS = CURRENT + "/raft-meta.conf";
-
-    private static final long TRANSFER_MILLIS_MAX = 1_000;
 
     private final ReplicatedLog log;
     private final RaftGroupClient group;
@@ -377,31 +374,22 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     }
 
     /**
-     * Transfers the leadership. Everything that this one has executed must be committed.
+     * Transfers the leadership of a term to the first successor that takes it. Everything that this member has executed must be committed.
      *
-     * @return whether this member leads no more
+     * @return whether this member leads no more in that term
      */
-    public boolean transferLeadership(String successor) throws IOException {
+    public boolean transferLeadership(long term, List<String> successors) throws IOException {
+        RaftServer.Division member = server.getDivision(group.raft().getGroupId());
         // Late responses to this leadership are of no interest.
         client = ClientId.randomId();
         stateMachine.leads(false);
-        RaftClientReply reply = server.transferLeadership(new TransferLeadershipRequest(
-                client,
-                server.getId(),
-                group.raft().getGroupId(),
-                calls.incrementAndGet(),
-                group.member(successor).id(),
-                TRANSFER_MILLIS_MAX));
-        if (reply.isSuccess()) {
+        if (RaftLeadershipTransfer.run(member, term, successors)) {
             return true;
         }
         // First, so that the end of the leadership is not missed.
         stateMachine.leads(true);
-        boolean leads = server.getDivision(group.raft().getGroupId()).getInfo().isLeader();
+        boolean leads = RaftLeadershipTransfer.leads(member.getInfo(), term);
         stateMachine.leads(leads);
-        if (leads) {
-            LOG.warn("the leadership transfer to {} has failed", successor, reply.getException());
-        }
         return !leads;
     }
 

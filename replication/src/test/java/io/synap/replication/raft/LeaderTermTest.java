@@ -115,7 +115,7 @@ final class LeaderTermTest {
 
     private boolean isHandedOver(InProcessRaftMember leader) {
         try {
-            return leader.consensus.transferLeadership(next(leader).name);
+            return leader.consensus.transferLeadership(leader.term, List.of(next(leader).name));
         } catch (IOException failed) {
             throw new AssertionError(failed);
         }

@@ -156,13 +156,9 @@ public final class ClusterAdmin {
     }
 
     private void transfer(String leader, @Nullable String successor, long client) throws IOException {
-        if (successor == null) {
-            group.transferLeadership(leader, client);
-            return;
-        }
-        group.transferLeadership(leader, client, successor);
+        group.transferLeadership(leader, client, Objects.requireNonNullElse(successor, ""));
         String elected = awaitOtherLeader(leader).leader();
-        if (!elected.equals(successor)) {
+        if (successor != null && !elected.equals(successor)) {
             throw new IOException(elected + " has won the election instead of " + successor);
         }
     }

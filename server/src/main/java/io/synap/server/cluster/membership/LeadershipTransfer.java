@@ -86,16 +86,13 @@ final class LeadershipTransfer {
             if (!LeaderForwardingPolicy.servesOwnClients(node)) {
                 var _ = node.clients().disconnect(client -> client.id() != request.client());
             }
-            for (String successor : successors) {
-                if (raftNode.transferLeadership(successor)) {
-                    log.becomeFollower();
-                    node.become(ReplicationRole.REPLICA);
-                    LOG.info(
-                            "{} leads the cluster instead of this server, which did not write for {} ms",
-                            successor,
-                            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
-                    return;
-                }
+            if (raftNode.transferLeadership(status.term(), successors)) {
+                log.becomeFollower();
+                node.become(ReplicationRole.REPLICA);
+                LOG.info(
+                        "this server has given up the leadership, and did not write for {} ms",
+                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+                return;
             }
             log.becomeLeader(status.term(), raftNode);
         }

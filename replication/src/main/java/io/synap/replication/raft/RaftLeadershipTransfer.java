@@ -1,0 +1,100 @@
+package io.synap.replication.raft;
+
+import java.io.IOException;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends a leadership in Ratis. No state; the methods block.
+ *
+ * <p>A timeout of Ratis does not cancel a transfer: a successor that was asked can start its election at any later time. A leader that
+ * writes by then has to reload its data. So it steps down at once, while all its operations are committed.
+ */
+final class RaftLeadershipTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftLeadershipTransfer.class);
+    private static final long TRANSFER_MILLIS_MAX = 1_000;
+    private static final long STEP_DOWN_MILLIS_MAX = 5_000;
+
+    private RaftLeadershipTransfer() {}
+
+    /** Asks the successors in turn. Returns whether the member leads no more in this term. */
+    static boolean run(RaftServer.Division member, long term, List<String> successors) {
+        boolean asked = false;
+        for (String name : successors) {
+            for (RaftPeer peer : member.getRaftConf().getCurrentPeers()) {
+                if (ClusterMember.name(peer.getId()).equals(name) && leads(member.getInfo(), term)) {
+                    asked |= ask(member, peer.getId());
+                }
+            }
+        }
+        if (asked && leads(member.getInfo(), term)) {
+            LOG.warn("no successor has taken over in time, so this server steps down");
+            stepDown(member);
+        }
+        return !leads(member.getInfo(), term);
+    }
+
+    /** Returns whether the successor was asked to start an election. Ratis asks it once it has the whole log. */
+    private static boolean ask(RaftServer.Division member, RaftPeerId successor) {
+        try {
+            request(member, successor, TRANSFER_MILLIS_MAX);
+            return true;
+        } catch (IOException failed) {
+            LOG.warn(
+                    "the leadership transfer to {} has failed: {}", ClusterMember.name(successor), failed.getMessage());
+            return String.valueOf(failed.getMessage()).contains("TIMED_OUT") && hasWholeLog(member, successor);
+        }
+    }
+
+    private static boolean hasWholeLog(RaftServer.Division member, RaftPeerId follower) {
+        // Both are in the order of the log appenders.
+        long[] matchIndexes = member.getInfo().getFollowerMatchIndices();
+        int position = member.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                .map(ServerRpcProto::getId)
+                .map(peer -> RaftPeerId.valueOf(peer.getId()))
+                .toList()
+                .indexOf(follower);
+        return matchIndexes != null
+                && position >= 0
+                && position < matchIndexes.length
+                && matchIndexes[position] >= member.getRaftLog().getNextIndex() - 1;
+    }
+
+    static boolean leads(DivisionInfo now, long term) {
+        return now.isAlive() && now.isLeader() && now.getCurrentTerm() == term;
+    }
+
+    /** Ends the leadership without a successor. The members elect one, which can be the same member. */
+    static void stepDown(RaftServer.Division member) {
+        try {
+            request(member, null, STEP_DOWN_MILLIS_MAX);
+        } catch (IOException failed) {
+            LOG.warn("this server cannot step down", failed);
+        }
+    }
+
+    private static void request(RaftServer.Division member, @Nullable RaftPeerId successor, long timeoutMillis)
+            throws IOException {
+        RaftClientReply reply = member.getRaftServer()
+                .transferLeadership(new TransferLeadershipRequest(
+                        ClientId.randomId(),
+                        member.getId(),
+                        member.getMemberId().getGroupId(),
+                        0,
+                        successor,
+                        timeoutMillis));
+        if (!reply.isSuccess()) {
+            throw reply.getException();
+        }
+    }
+}
