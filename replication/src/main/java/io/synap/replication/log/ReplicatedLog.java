@@ -116,6 +116,10 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         collector = new RaftEntryBatcher(input, ENTRY_BYTES_MAX);
         proposed = last;
         proposer = to;
+        startProposing();
+    }
+
+    private void startProposing() {
         if (!log.isStepped()) {
             Thread proposing = Thread.ofPlatform().name("synap-agreed-log").unstarted(this::propose);
             thread = proposing;
@@ -163,7 +167,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         transferBarrier = input.appendBarrier();
         // Reads can have asked for a barrier until then.
         if (!awaitCommitted(end, deadline)) {
-            stepDown(new IllegalStateException("the commit has timed out"));
+            transferBarrier = 0;
+            startProposing();
             return false;
         }
         leaderTerm = NOT_LEADING;
@@ -194,7 +199,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
 
     /** After {@link #prepareTransfer}: another member leads, and who took this one for the leader is disconnected. */
     public void becomeFollower() {
-        commitPosition = transferBarrier;
+        // A read can have appended its barrier after that of the transfer.
+        commitPosition = input.appendBarrier();
         transferBarrier = 0;
         notifyCommitted();
     }
@@ -438,7 +444,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             lastReadBarrier = position;
             input.endBatch();
         }
-        return position;
+        // After a transfer nobody would commit this position. The transfer has proved the leadership.
+        return leaderTerm == NOT_LEADING ? transferBarrier : position;
     }
 
     @Override
