@@ -231,7 +231,7 @@ class ClusterCancelTest {
 
     @ParameterizedTest
     @CsvSource({"a,envelope", "b,rest", "c,mcp", "d,socket", "e,redis", "far,envelope", "far,mcp", "far,socket"})
-    @CsvSource({"f,large", "g,huge", "h,forwarded"})
+    @CsvSource({"f,large", "g,huge", "h,forwarded", "i,escaped"})
     void closedClientTakesNothing(String tag, String transport) throws Exception {
         String queue = "{" + tag + "}" + transport;
         cluster.call(leader, "queue.create", "{'queue':'" + queue + "'}");
@@ -251,6 +251,7 @@ class ClusterCancelTest {
         String envelope = "{'command':'queue.receive','payload':" + arguments + "}";
         return switch (transport) {
             case "envelope" -> post(member, "/api/v1/command", envelope);
+            case "escaped" -> post(member, "/api/v1/command", envelope.replace("_ms", "\\u005fms"));
             case "large" -> post(member, "/api/v1/command", " ".repeat(100_000) + envelope);
             case "huge" -> post(member, "/api/v1/command", " ".repeat(300_000) + envelope);
             case "forwarded" -> {

@@ -2,16 +2,27 @@ package io.synap.server.lifecycle;
 
 import static io.synap.server.lifecycle.InProcessCluster.assertNext;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.cluster.sharding.TwoGroupCluster;
+import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.process.FaultProxy;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -154,6 +165,90 @@ class MemberFailoverTest {
         transfers.join();
         assertThat(cluster.call(cluster.leader(), "kv.get", "{'key':'piped'}").asInt())
                 .isEqualTo(executed);
+    }
+
+    @Test
+    void successorThatTakesOverLateCostsTheLeaderNoReload() throws Exception {
+        SynapServer before = cluster.member(leader).server();
+        cluster.call(leader, "stream.create", "{'room':'late'}");
+        JsonWebSocketClient subscriber = cluster.socketAfter(leader, "/ws", "stream.subscribe", "{'room':'late'}");
+        CompletableFuture<?> drain;
+        try (RatisPause pause = new RatisPause(RatisPause.TAKE_OVER, follower)) {
+            drain = cluster.request(leader, "POST", "/cluster/drain", "{'to':'" + follower + "'}");
+            Eventually.until(pause::isReached);
+            // The transfer has timed out.
+            Eventually.until(() -> cluster.node(leader).role() != ReplicationRole.LOADING);
+        }
+        drain.join();
+        cluster.transferTo(cluster.followers().getLast());
+
+        assertThat(cluster.member(leader).server()).isSameAs(before);
+        cluster.call(cluster.leader(), "stream.publish", "{'room':'late','event':'e','data':'arrives'}");
+        assertNext(subscriber, "arrives");
+    }
+
+    @Test
+    void transferToALaggingSuccessorChangesNothing() throws Exception {
+        ReplicatedLog log =
+                Objects.requireNonNull(cluster.member(leader).server().storage().replicatedLog());
+        var popped = cluster.request(leader, "POST", "/command", pop("refused"));
+        awaitWaiters("refused", 1);
+        long term = log.term();
+        try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
+            Eventually.until(pause::isReached);
+            var drain = cluster.request(leader, "POST", "/cluster/drain", "{'to':'" + follower + "'}");
+            assertThat(drain.join().body()).contains("CLUSTER_REFUSED");
+        }
+        cluster.call(leader, "list.rpush", "{'key':'refused','values':['item']}");
+
+        assertThat(log.term()).isEqualTo(term);
+        assertThat(popped.join().body()).contains("item");
+    }
+
+    private static String pop(String key) {
+        return "{'command':'list.blpop','payload':{'keys':['" + key + "'],'wait_ms':80000}}";
+    }
+
+    private void awaitWaiters(String name, int count) {
+        int shard = TwoGroupCluster.shardOf(name);
+        Eventually.until(() -> cluster.node(leader).waiters().count(shard) == count);
+    }
+
+    @Test
+    void abortedPopTakesNothingAlthoughTheFollowerDoesNotKnowItsClient() throws Exception {
+        try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
+            Eventually.until(pause::isReached);
+            String grant = "{'name':'recent','permissions':[{'resource':'kv:*','actions':['read','write']}]}";
+            String key =
+                    cluster.call(leader, "apikey.create", grant).at("/key/key").asText();
+            String body = pop("unread").replace('\'', '"');
+            String request = "POST /api/v1/command HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + key
+                    + "\r\nContent-Type: application/json\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+            try (Socket client = new Socket(
+                    InetAddress.getLoopbackAddress(), cluster.member(follower).httpPort())) {
+                client.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+                awaitWaiters("unread", 1);
+            }
+            awaitWaiters("unread", 0);
+        }
+    }
+
+    @Test
+    void longPollIsRepeatedAlsoAfterTheTimeForFindingALeader() throws Exception {
+        cluster.call(leader, "stream.create", "{'room':'patient'}");
+        FaultProxy proxy = cluster.proxyOf(follower);
+        String read = "{'command':'stream.read','payload':{'room':'patient','wait_ms':80000}}";
+        var reply = cluster.request(follower, "POST", "/command", read);
+        awaitWaiters("patient", 1);
+        // The timeout has no clock to inject.
+        assertThatThrownBy(() -> reply.get(LeaderTracker.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS))
+                .isInstanceOf(TimeoutException.class);
+        proxy.stall(FaultProxy.From.SERVER);
+        cluster.call(leader, "stream.publish", "{'room':'patient','event':'e','data':'arrives'}");
+        proxy.reset();
+        proxy.heal();
+
+        assertThat(reply.join().body()).contains("arrives");
     }
 
     @Test

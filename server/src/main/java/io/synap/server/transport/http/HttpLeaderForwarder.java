@@ -12,7 +12,6 @@ import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.tls.PeerTls;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.ShardGroupTopology;
-import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.http.grpc.GrpcCall;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.TrustedProxies;
@@ -30,7 +29,6 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -51,6 +49,8 @@ final class HttpLeaderForwarder {
     private static final int IDLE_SECONDS_MAX = 5;
     /** Each group knows where it has sent a shard, so a request follows these moves. */
     private static final int GROUP_HOPS_MAX = 4;
+
+    private static final int TIMEOUT_RESTARTS_MAX = 3;
 
     /** A former leader forwards what it has received, also long polls. */
     private static final long AFTER_TRANSFER_MILLIS_MAX = 70_000;
@@ -100,7 +100,7 @@ final class HttpLeaderForwarder {
     void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
         pause(exchange);
         leave(exchange);
-        route.find(new LeaderRouter.Request() {
+        route.find(new RepeatableRequest() {
             @Override
             public void executeHere() {
                 if (!isGone(exchange)) {
@@ -129,9 +129,10 @@ final class HttpLeaderForwarder {
                 } else if (exchange.opensSocket) {
                     tunnel(exchange, leader, options(exchange, leader), again);
                 } else {
+                    Runnable repeat = () -> repeat(ShardGroupTopology.LEADER, again);
                     LeaderRouter.open(
                             request(options(exchange, leader)),
-                            request -> send(exchange, request, leader, () -> pipe(exchange, request), again),
+                            request -> send(exchange, request, leader, () -> pipe(exchange, request), repeat),
                             HttpClientRequest::reset,
                             again);
                 }
@@ -151,19 +152,17 @@ final class HttpLeaderForwarder {
             return false;
         }
         leave(exchange);
-        route.find(shard, new LeaderRouter.Request() {
+        route.find(shard, new RepeatableRequest() {
             @Override
             public void executeHere() {
-                if (exchange.isDeferred()) {
-                    fail(shard == ShardGroupTopology.LEADER ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
-                } else {
-                    // In a separate task, because the handler may be the caller.
-                    vertx.runOnContext(later -> {
-                        if (!isGone(exchange)) {
-                            stay(exchange, here);
-                        }
-                    });
-                }
+                // In a separate task, because the handler may be the caller.
+                vertx.runOnContext(later -> {
+                    if (!isGone(exchange)) {
+                        // The handler starts again.
+                        exchange.deferred = false;
+                        stay(exchange, here);
+                    }
+                });
             }
 
             @Override
@@ -182,23 +181,36 @@ final class HttpLeaderForwarder {
                 if (!isGone(exchange)) {
                     RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, passed + "+");
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
-                    sendToGroup(exchange, leader, options, again);
+                    sendToGroup(exchange, leader, options, again, () -> repeat(shard, again));
                 }
             }
         });
         return true;
     }
 
-    private void sendToGroup(HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again) {
+    private abstract class RepeatableRequest implements LeaderRouter.Request {
+        private int repeats;
+
+        /** The timeout for finding a leader starts again, because a long poll can have used it up at the former one. */
+        void repeat(int shard, Runnable again) {
+            if (repeats++ < TIMEOUT_RESTARTS_MAX) {
+                route.find(shard, this);
+            } else {
+                again.run();
+            }
+        }
+    }
+
+    private void sendToGroup(
+            HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again, Runnable repeat) {
         if (exchange.opensSocket) {
             tunnel(exchange, leader, options, again);
             return;
         }
-        long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
-        options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange) + here));
+        options.putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
         LeaderRouter.open(
                 request(options),
-                request -> send(exchange, request, leader, () -> sendBody(exchange, request), again),
+                request -> send(exchange, request, leader, () -> sendBody(exchange, request), repeat),
                 HttpClientRequest::reset,
                 again);
     }
@@ -211,10 +223,11 @@ final class HttpLeaderForwarder {
         return exchange.body().length == 0 ? to.send() : to.send(Buffer.buffer(exchange.body()));
     }
 
-    /** A request's wait time in other shard groups, which counts towards its client's timeout. */
+    /** A request's time so far on this node and on others, which counts towards its client's timeout. */
     static long waitedMillis(HttpServerExchange exchange) {
         String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
-        return waited == null ? 0 : Long.parseLong(waited);
+        long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
+        return waited == null ? here : here + Long.parseLong(waited);
     }
 
     private void tunnel(HttpServerExchange exchange, Server leader, RequestOptions options, Runnable again) {
@@ -273,51 +286,7 @@ final class HttpLeaderForwarder {
     }
 
     private RequestOptions options(HttpServerExchange exchange, Server leader) {
-        HttpServerRequest request = exchange.request();
-        ClientSSLOptions secure = tls.connection();
-        RequestOptions options = new RequestOptions()
-                .setMethod(request.method())
-                .setHost(leader.host())
-                .setPort(leader.ports().http())
-                .setURI(request.uri())
-                .setSsl(secure != null)
-                .setSslOptions(secure);
-        EndToEndHeaders.copy(request.headers(), options::addHeader);
-        if (request.authority() != null) {
-            options.putHeader(HeaderNames.HOST, request.authority().toString());
-        }
-        options.addHeader(HeaderNames.VIA, EndToEndHeaders.via(request.version()));
-        options.putHeader(HeaderNames.MEMBER, leader.token());
-        options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
-        options.putHeader(HeaderNames.FORWARDED_PROTO, scheme(exchange));
-        TrustedProxies.Sender sender = exchange.connection.sender();
-        if (sender != null && sender.host() != null) {
-            options.putHeader(HeaderNames.FORWARDED_HOST, sender.host());
-        }
-        if (sender == null && replies.recorder != null) {
-            replies.recorder.removeGeoHeaders(options.getHeaders());
-        }
-        options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
-        if (exchange.repeated) {
-            options.putHeader(HeaderNames.REPEAT, HeaderNames.TRUE);
-        }
-        RequestSpan span = exchange.span();
-        if (span != null) {
-            options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
-        }
-        if (exchange.connection.isFromMember()) {
-            options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
-        } else {
-            options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
-        }
-        if (!hasBody(request)) {
-            options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
-        }
-        if (exchange.opensSocket) {
-            options.putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE);
-            options.putHeader(HeaderNames.UPGRADE, "websocket");
-        }
-        return options;
+        return ForwardedRequestOptions.of(exchange, leader, tls.connection(), replies.recorder);
     }
 
     /** The body of another request would be dropped. */
@@ -352,6 +321,7 @@ final class HttpLeaderForwarder {
             var _ = request.reset();
         };
         route.add(end, leader, AFTER_TRANSFER_MILLIS_MAX);
+        request.earlyHintsHandler(_ -> HttpMemberRouting.awaitsOthers(exchange));
         to.closeHandler(closed -> {
             // With HTTP/2, the stream of a request closes after each reply.
             if (!to.ended() && route.remove(end)) {

@@ -1,5 +1,6 @@
 package io.synap.server.transport.http;
 
+import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.CommonCommandFields;
@@ -16,6 +17,8 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.transport.http.header.HeaderNames;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +89,21 @@ record HttpMemberRouting(DataNode node) {
             // The leader says why it refuses the request.
             return false;
         }
+    }
+
+    /**
+     * The request waits, so the end of its client's input counts as a disconnect. A member that has forwarded it unread cannot know that,
+     * and learns it from an interim response.
+     */
+    static void awaitsOthers(HttpServerExchange exchange) {
+        HttpServerResponse response = exchange.request().response();
+        if (exchange.connection.isFromMember()
+                && exchange.route().body() != CommandRoute.Body.NONE
+                && !response.headWritten()
+                && !response.closed()) {
+            var _ = response.writeEarlyHints(HttpHeaders.headers());
+        }
+        exchange.connection.awaitsOthers();
     }
 
     private static CommandRegistry.@Nullable Entry commandOf(HttpServerExchange exchange, JsonObjectReader envelope) {

@@ -86,7 +86,7 @@ public final class HttpServerExchange extends PendingReply {
     String form = "";
     private @Nullable List<CharSequence> headers;
     private @Nullable String envelopeId;
-    private boolean deferred;
+    boolean deferred;
 
     /** The size of the pieces that were sent before the end of the reply; -1 if there are none. */
     long streamedBytes = -1;
@@ -404,7 +404,7 @@ public final class HttpServerExchange extends PendingReply {
                 action.run();
             }
         });
-        connection.awaitsOthers();
+        HttpMemberRouting.awaitsOthers(this);
     }
 
     @Override
