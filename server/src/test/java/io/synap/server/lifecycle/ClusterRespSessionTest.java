@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.server.Eventually;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -113,6 +115,24 @@ class ClusterRespSessionTest {
         cluster.transferTo(followers.getLast());
         Eventually.until(() -> cluster.leader().equals(followers.getLast()));
         assertThat(call(client, "GET key")).contains("MOVED");
+    }
+
+    @Test
+    void aLoginOnALaggingFollowerWaitsForItsAccount() throws IOException {
+        String leader = cluster.leader();
+        String follower = cluster.followers().getFirst();
+        RespClient client = new RespClient(cluster.member(follower).respPort(), 30_000);
+        clients.add(client);
+        LongAdder fences = cluster.tracker(follower).links().counter(MemberLinks.Event.FENCE);
+        try (RatisPause pause = new RatisPause(RatisPause.APPEND, follower)) {
+            Eventually.until(pause::isReached);
+            connect(leader, "ACL SETUSER recent on >a-long-password ~* +@all");
+            long before = fences.sum();
+            client.send("AUTH", "recent", "a-long-password");
+            client.flush();
+            Eventually.until(() -> fences.sum() > before);
+        }
+        assertThat(client.receive()).isEqualTo("OK");
     }
 
     @Test

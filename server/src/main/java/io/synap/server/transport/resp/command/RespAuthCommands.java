@@ -10,6 +10,8 @@ import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.topology.LeaderTracker;
+import io.synap.server.core.topology.MemberLinks;
 import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -17,6 +19,7 @@ import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.SuspendedCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -36,7 +39,7 @@ final class RespAuthCommands {
                 + " <pass> option can be used to authenticate the client and select the RESP protocol version at the"
                 + " same time";
 
-    /** After this time a member of a cluster knows the accounts that its leader knew before. */
+    /** Without a fence, a follower is assumed to have the accounts of its leader after this time. */
     private static final long BEHIND_MILLIS_MAX = 600;
 
     private final Authenticator authenticator;
@@ -88,11 +91,12 @@ final class RespAuthCommands {
         EventExecutor loop = call.loop().eventLoop();
         SuspendedCommand suspension = connection.suspend();
         connection.stops().add(RespBlockReasons.LOGGING_IN);
+        LeaderTracker leadership = call.loop().node().leadership();
         CompletableFuture<ClientIdentity> verified = !isBehind
                 ? first
-                : first.exceptionallyCompose(unknown -> CompletableFuture.runAsync(
-                                () -> {}, CompletableFuture.delayedExecutor(BEHIND_MILLIS_MAX, MILLISECONDS, loop))
-                        .thenCompose(later -> authenticator.verifyAuth(user, password, address)));
+                : first.exceptionallyCompose(
+                        unknown -> caughtUp(Objects.requireNonNull(leadership).links())
+                                .thenComposeAsync(later -> authenticator.verifyAuth(user, password, address), loop));
         var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
             if (failure == null) {
                 identified(call, identity, user, password);
@@ -101,6 +105,13 @@ final class RespAuthCommands {
                 own.error(refusal(connection, user, failure));
             }
         })));
+    }
+
+    /** Completes when a follower has the accounts of its leader, or when it cannot get them. */
+    private static CompletableFuture<Long> caughtUp(MemberLinks links) {
+        return links.isEnabled() && !links.isCutOff()
+                ? links.fence().exceptionally(noLeader -> 0L)
+                : new CompletableFuture<Long>().completeOnTimeout(0L, BEHIND_MILLIS_MAX, MILLISECONDS);
     }
 
     private static void identified(RespCommandContext call, ClientIdentity identity, String user, String password) {
