@@ -1,16 +1,23 @@
 package io.synap.server.transport.http;
 
+import io.synap.server.core.topology.LeaderTracker.Server;
+import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.transport.http.header.HeaderNames;
 import io.synap.server.transport.http.header.RequestHeaderReader;
+import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.ClientSSLOptions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
-/** Copies the headers that a proxy forwards. Stateless. */
+/** Copies the headers that a proxy forwards, and adds those of a member. Stateless. */
 final class EndToEndHeaders {
     /** They are hop-by-hop headers (RFC 9110, section 7.6.1), or are written again. */
     private static final Set<String> NOT_FORWARDED = Set.of(
@@ -48,5 +55,57 @@ final class EndToEndHeaders {
                 to.accept(header.getKey(), header.getValue());
             }
         }
+    }
+
+    /** The address and the headers with which a request is forwarded to a leader. */
+    static RequestOptions toLeader(
+            HttpServerExchange exchange,
+            Server leader,
+            @Nullable ClientSSLOptions secure,
+            @Nullable HttpAccessRecorder recorder) {
+        HttpServerRequest request = exchange.request();
+        RequestOptions options = new RequestOptions()
+                .setMethod(request.method())
+                .setHost(leader.host())
+                .setPort(leader.ports().http())
+                .setURI(request.uri())
+                .setSsl(secure != null)
+                .setSslOptions(secure);
+        copy(request.headers(), options::addHeader);
+        if (request.authority() != null) {
+            options.putHeader(HeaderNames.HOST, request.authority().toString());
+        }
+        options.addHeader(HeaderNames.VIA, via(request.version()));
+        options.putHeader(HeaderNames.MEMBER, leader.token());
+        options.putHeader(HeaderNames.FORWARDED_FOR, exchange.clientAddress());
+        options.putHeader(HeaderNames.FORWARDED_PROTO, HttpLeaderForwarder.scheme(exchange));
+        TrustedProxies.Sender sender = exchange.connection.sender();
+        if (sender != null && sender.host() != null) {
+            options.putHeader(HeaderNames.FORWARDED_HOST, sender.host());
+        }
+        if (sender == null && recorder != null) {
+            recorder.removeGeoHeaders(options.getHeaders());
+        }
+        options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
+        if (exchange.repeated) {
+            options.putHeader(HeaderNames.REPEAT, HeaderNames.TRUE);
+        }
+        RequestSpan span = exchange.span();
+        if (span != null) {
+            options.putHeader(HeaderNames.TRACEPARENT, span.traceparent());
+        }
+        if (exchange.connection.isFromMember()) {
+            options.putHeader(HeaderNames.FORWARDED_TWICE, HeaderNames.TRUE);
+        } else {
+            options.getHeaders().remove(HeaderNames.LINK).remove(HeaderNames.WAITED_MILLIS);
+        }
+        if (!HttpLeaderForwarder.hasBody(request)) {
+            options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
+        }
+        if (exchange.opensSocket) {
+            options.putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE);
+            options.putHeader(HeaderNames.UPGRADE, "websocket");
+        }
+        return options;
     }
 }

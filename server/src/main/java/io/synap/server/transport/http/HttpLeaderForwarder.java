@@ -286,7 +286,7 @@ final class HttpLeaderForwarder {
     }
 
     private RequestOptions options(HttpServerExchange exchange, Server leader) {
-        return ForwardedRequestOptions.of(exchange, leader, tls.connection(), replies.recorder);
+        return EndToEndHeaders.toLeader(exchange, leader, tls.connection(), replies.recorder);
     }
 
     /** The body of another request would be dropped. */
