@@ -1,5 +1,6 @@
 package io.synap.server.data.kv;
 
+import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.RoomTable;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
@@ -166,17 +167,22 @@ final class RespKeyCommands {
         if (call.same(1, target) && database == call.access().database()) {
             throw RespCommandContext.error("source and destination objects are the same");
         }
-        if (kind == Kind.COPY && isRoom(call)) {
-            streams.ensureRoom(call.loop().node().engine());
+        if (kind == Kind.COPY) {
+            ensureRoomCanBeCopied(call);
         }
         Order order = new Order(kind, call.nameAt(1), call.nameAt(target), database, replace);
         execute(call, order, move -> call.reply().integer(move == Move.DONE));
     }
 
-    private static boolean isRoom(RespCommandContext call) {
-        boolean found = call.access().openRoom(call.key(1), call.length(1)) != null;
+    private void ensureRoomCanBeCopied(RespCommandContext call) {
+        StreamRoom room = call.access().openRoom(call.key(1), call.length(1));
+        RoomConsumerGroups groups = room == null ? null : room.groups();
+        int groupCount = groups == null ? 0 : groups.size();
         call.access().close();
-        return found;
+        if (room != null) {
+            streams.ensureRoom(call.loop().node().engine());
+            streams.ensureGroups(call.loop().node().engine(), groupCount);
+        }
     }
 
     private void execute(RespCommandContext call, Order order, Consumer<Move> reply) {

@@ -50,6 +50,7 @@ final class RespStreamClaimCommands {
         long idleMillis = idle(call, "Invalid min-idle-time argument for XCLAIM");
         int end = FIRST_ID;
         while (end < call.count() && id.read(call.argument(end), 0)) {
+            call.arguments().countCopy(end);
             end++;
         }
         call.run(new ClaimSteps(end, options(call, end, idleMillis)));
