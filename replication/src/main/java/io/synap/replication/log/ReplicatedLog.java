@@ -111,6 +111,8 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         leaseNanos = inTerm == term() && number() > 0 ? 0 : leaseNanosMax;
         // A member can lead again in the same term, if its leadership transfer has failed.
         long last = inTerm == term() ? number() : 0;
+        // A barrier of an earlier leadership counts as committed, also if it was never proposed.
+        lastReadBarrier = 0;
         leaderTerm = inTerm;
         transferBarrier = 0;
         collector = new RaftEntryBatcher(input, ENTRY_BYTES_MAX);

@@ -44,7 +44,12 @@ final class ReplicatedLogTest {
         private long time;
 
         Member(long seed) throws IOException {
-            WalOptions options = new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000);
+            this(seed, false);
+        }
+
+        Member(long seed, boolean stepped) throws IOException {
+            WalOptions options =
+                    new WalOptions(FsyncPolicy.OS, 64 << 10, 1 << 10, 4, 32 << 20, 8 << 20, 1_000, stepped);
             own = WalFiles.open(
                     new SimulatedFileStore(),
                     TestNode.DIRECTORY,
@@ -307,6 +312,25 @@ final class ReplicatedLogTest {
         leader.log.becomeLeader(TERM, proposed::add);
         agreeUntil(leader.write(1, "b", 10));
         assertThat(leader.log.readBarrier()).as("each read needs a proof").isGreaterThan(leader.log.synced());
+    }
+
+    @Test
+    void aBarrierFromBeforeATransferProvesNoLaterLeadership() throws Exception {
+        try (Member member = new Member(3, true)) {
+            member.log.becomeLeader(TERM, proposed::add);
+            FutureTask<Boolean> resigning = new FutureTask<>(() -> member.log.prepareTransfer(20_000));
+            Thread.startVirtualThread(resigning);
+            awaitTrue(member.log::step);
+            long neverProposed = member.log.readBarrier();
+            member.agree(TERM, next());
+            assertThat(resigning.get()).isTrue();
+            member.log.becomeFollower();
+            assertThat(member.log.synced()).isGreaterThanOrEqualTo(neverProposed);
+
+            member.log.becomeLeader(TERM + 2, proposed::add);
+
+            assertThat(member.log.readBarrier()).isGreaterThan(member.log.synced());
+        }
     }
 
     /** Whether reads need no barrier, just after an entry was committed. */

@@ -5,17 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Field;
 import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Trim;
+import io.synap.protocol.operation.ValueType;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.value.NativeByteString;
+import io.synap.server.data.collection.CollectionReplacement;
 import io.synap.server.data.kv.KvService;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -26,7 +29,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.PrimitiveIterator;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -133,6 +138,35 @@ class LockedShardTest {
             Eventually.until(() -> server.redis("GET", "first") == null);
         }
         assertThat(deletion.join().toString()).contains("\"deleted\":2");
+    }
+
+    /** A command that starts again after each long script would never end. */
+    @Test
+    void largeResultKeepsItsProgressWhileItsDestinationIsHeld() {
+        int count = CollectionReplacement.STAGED_ITEMS_MIN;
+        ShardAccessor access = node.newAccess();
+        access.coalesceWakeUpsOn(Runnable::run);
+        NativeByteString member = new NativeByteString();
+        PrimitiveIterator.OfInt numbers = IntStream.range(0, count).iterator();
+        var target =
+                new CollectionReplacement.Target(0, new NativeByteString().set("{held}result"), ValueType.SET, 0, 0);
+        try (var result = new CollectionReplacement(access, new CollectionOperationWriter(), target, count, out -> {
+            member.set("m" + numbers.nextInt());
+            out.member(member.address(), member.length());
+        })) {
+            assertThat(result.step()).isFalse();
+            try (var _ = new Hold(0)) {
+                Eventually.until(result::step);
+            }
+            access.begin(1L << SHARD);
+            try {
+                result.write(operation -> access.write(operation, ShardAccessor.noSink()));
+            } finally {
+                access.commit();
+            }
+            access.endBatch();
+        }
+        assertThat(server.redis("SCARD", "{held}result")).isEqualTo((long) count);
     }
 
     @Test

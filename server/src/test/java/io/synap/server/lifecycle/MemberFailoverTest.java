@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.engine.Shard;
 import io.synap.replication.log.ReplicatedLog;
 import io.synap.server.Eventually;
 import io.synap.server.cluster.sharding.JsonWebSocketClient;
@@ -12,8 +13,11 @@ import io.synap.server.cluster.sharding.TwoGroupCluster;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.process.FaultProxy;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,11 +37,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Transactions, subscriptions by path and HTTP writes during leadership transfers and lost replies. */
 @Tag("nightly")
 @Timeout(120)
 class MemberFailoverTest {
+    /** Copying this many members takes longer than a drain needs to stop the writes. */
+    private static final int LARGE = 400_000;
+
     private static InProcessCluster cluster;
 
     private String leader;
@@ -249,6 +259,67 @@ class MemberFailoverTest {
         proxy.heal();
 
         assertThat(reply.join().body()).contains("arrives");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"http,true", "http,false", "ws,true", "ws,false", "resp,true", "resp,false", "store,false"})
+    void writeInStepsContinuesAtTheNextLeader(String transport, boolean onLeader) throws Exception {
+        String member = onLeader ? leader : follower;
+        String successor = cluster.followers().getLast();
+        String target = "{" + transport + onLeader + "}copy";
+        String names = "{'source':'large','destination':'" + target + "'}";
+        try (RespClient redis = new RespClient(cluster.member(member).respPort(), 30_000)) {
+            assertThat(redis.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            fillLarge(redis);
+            JsonWebSocketClient socket = cluster.socket(member, "/ws");
+            long before = treeBytes(target);
+            CompletableFuture<HttpResponse<String>> posted = new CompletableFuture<>();
+            switch (transport) {
+                case "http" ->
+                    posted = cluster.request(
+                            member, "POST", "/command", "{'command':'key.copy','payload':" + names + "}");
+                case "ws" -> {
+                    socket.send("key.copy", names);
+                    socket.send("set.card", "{'key':'" + target + "'}");
+                }
+                case "resp" -> redis.send("COPY", "large", target);
+                default -> redis.send("SUNIONSTORE", target, "large");
+            }
+            redis.flush();
+            Eventually.until(() -> treeBytes(target) > before);
+
+            cluster.transferTo(successor);
+
+            switch (transport) {
+                case "http" -> assertThat(posted.join().body()).startsWith("{\"success\":true");
+                case "ws" -> {
+                    assertNext(socket, "destination");
+                    assertNext(socket, Integer.toString(LARGE));
+                }
+                default -> assertThat(redis.receive()).isIn(1L, (long) LARGE);
+            }
+            assertThat(redis.call("SCARD", target)).isEqualTo((long) LARGE);
+        }
+    }
+
+    private static void fillLarge(RespClient redis) throws IOException {
+        for (int from = (int) (long) Objects.requireNonNull(redis.call("SCARD", "large"));
+                from < LARGE;
+                from += 10_000) {
+            Stream<String> members = IntStream.range(from, from + 10_000).mapToObj(Integer::toString);
+            redis.call(Stream.concat(Stream.of("SADD", "large"), members).toArray(String[]::new));
+        }
+    }
+
+    private long treeBytes(String key) {
+        Shard shard = cluster.node(leader).engine().shard(TwoGroupCluster.shardOf(key));
+        shard.lock();
+        try {
+            shard.selectDatabase(0);
+            return shard.pages().slabBytes();
+        } finally {
+            shard.unlock();
+        }
     }
 
     @Test

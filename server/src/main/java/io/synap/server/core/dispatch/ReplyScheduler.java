@@ -273,15 +273,11 @@ public final class ReplyScheduler {
                     reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
                 return;
             }
-        } catch (ShardNotServedException away) {
-            if (reply.writes()) {
-                // The earlier slices may have changed something.
-                fail(reply, new SynapException(ErrorCode.SHARD_MOVING));
-            } else if (router.reroute(reply, away)) {
+        } catch (RuntimeException wrong) {
+            if (router.rerouteSlices(reply, slice, wrong)) {
+                reply.holdsLaterCommands(false);
                 return;
             }
-        } catch (RuntimeException wrong) {
-            fail(reply, wrong);
         } finally {
             access.within(null);
         }

@@ -99,6 +99,16 @@ final class RequestRouter {
         return false;
     }
 
+    /** As {@link #reroute}, for a request whose earlier slices may have changed something. */
+    boolean rerouteSlices(PendingReply reply, SlicedReplyWriter slices, RuntimeException failure) {
+        boolean hasMoved = failure instanceof ShardNotServedException;
+        if (slices.isRepeatable() || (hasMoved && !reply.writes())) {
+            return reroute(reply, failure);
+        }
+        ReplyScheduler.fail(reply, hasMoved ? new SynapException(ErrorCode.SHARD_MOVING) : failure);
+        return false;
+    }
+
     /** The role can change between the routing of a request and its write. */
     private boolean isAfterTransfer(PendingReply reply, ErrorCode code) {
         return (code == ErrorCode.STARTING || code == ErrorCode.READ_ONLY)

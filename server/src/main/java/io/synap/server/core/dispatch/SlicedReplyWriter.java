@@ -9,6 +9,11 @@ public interface SlicedReplyWriter {
     /** Releases what it holds between two slices, because the client has left. */
     default void abandon() {}
 
+    /** Whether a write changes nothing before its last slice, so that another node can start it again. */
+    default boolean isRepeatable() {
+        return false;
+    }
+
     /** The same answer, with an action after its last part. */
     default SlicedReplyWriter then(Runnable end) {
         SlicedReplyWriter first = this;
@@ -25,6 +30,11 @@ public interface SlicedReplyWriter {
             @Override
             public void abandon() {
                 first.abandon();
+            }
+
+            @Override
+            public boolean isRepeatable() {
+                return first.isRepeatable();
             }
         };
     }

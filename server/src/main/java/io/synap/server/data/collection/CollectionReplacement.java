@@ -8,6 +8,7 @@ import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.transport.resp.ResumableCommand;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The operation that replaces a key with a collection, prepared in steps. Confined to its command, which must close it.
  *
  * <p>Each step encodes some items. Those of a large collection also go into a {@link StagedCollection}, so that the write only has to log
- * the operation. If the memory for results has no capacity for that, the write inserts the items.
+ * the operation. If the memory for results has no capacity for that, or a script holds the shard, the write inserts the items.
  */
 public final class CollectionReplacement implements AutoCloseable {
     /** Fewer items are inserted within a time slice. */
@@ -98,7 +99,13 @@ public final class CollectionReplacement implements AutoCloseable {
 
     private void stageNextPiece() {
         int shard = HashSlots.shardOf(target.key().address(), target.key().length());
-        access.begin(1L << shard);
+        try {
+            access.begin(1L << shard);
+        } catch (ShardBusyException held) {
+            // Otherwise the command would start again, and frequent long scripts would starve it.
+            stopStaging();
+            return;
+        }
         try {
             if (staged == null) {
                 staged = access.shard(shard).databases().stage(target.database(), target.type());

@@ -179,6 +179,11 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     @Override
+    public boolean isRepeatable() {
+        return true;
+    }
+
+    @Override
     public void close() {
         release();
     }

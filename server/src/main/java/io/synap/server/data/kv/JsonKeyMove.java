@@ -65,6 +65,11 @@ final class JsonKeyMove implements SlicedReplyWriter {
     }
 
     @Override
+    public boolean isRepeatable() {
+        return true;
+    }
+
+    @Override
     public void abandon() {
         if (staged != null) {
             staged.close();

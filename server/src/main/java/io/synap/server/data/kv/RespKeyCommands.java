@@ -205,6 +205,11 @@ final class RespKeyCommands {
             }
 
             @Override
+            public boolean isRepeatable() {
+                return true;
+            }
+
+            @Override
             public void close() {
                 staged.close();
             }

@@ -173,8 +173,9 @@ final class RespCommandDispatcher {
     }
 
     private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
+        SlicedCommandProgress started = connection.progress();
         boolean hasBegun = access.hasChanged()
-                || connection.progress() != null
+                || (started != null && !started.isRepeatable())
                 || connection.client().hasLocalState();
         endProgress(connection);
         if (hasBegun || !connection.route().isEnabled()) {

@@ -8,6 +8,11 @@ public interface ResumableCommand extends AutoCloseable {
     /** Does a part of the work. The last step writes the reply and returns true. */
     boolean step(RespCommandContext request);
 
+    /** Whether it changes nothing before its last step, so that the next leader can start it again. */
+    default boolean isRepeatable() {
+        return false;
+    }
+
     /** Releases what it holds, also if the command ends early. */
     @Override
     void close();

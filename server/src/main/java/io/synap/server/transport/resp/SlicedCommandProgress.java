@@ -16,6 +16,7 @@ public final class SlicedCommandProgress {
     private long total;
     private @Nullable RespReplyEncoder gathered;
     private @Nullable ResumableCommand unfinished;
+    private boolean isRepeatable;
     private int steps;
     private long sliceBegan;
     private long nanos;
@@ -60,6 +61,12 @@ public final class SlicedCommandProgress {
     /** Keeps the steps of a command until its next slice; they are closed if it ends before that. */
     void keep(ResumableCommand rest) {
         unfinished = rest;
+        isRepeatable = rest.isRepeatable();
+    }
+
+    /** See {@link ResumableCommand#isRepeatable}. */
+    boolean isRepeatable() {
+        return isRepeatable;
     }
 
     @Nullable
