@@ -48,7 +48,7 @@ final class SoakCommand implements Callable<Integer> {
     private static final Duration KILL_EVERY_MIN = Duration.ofSeconds(20);
     private static final long WARM_UP_SECONDS_MIN = 60;
     private static final long WARM_UP_SECONDS_MAX = 600;
-    private static final int RATE_MIN = 100;
+    private static final int RATE_MIN = 10;
     private static final int RATE_MAX = 20_000;
     private static final String FSYNC = "persistence.fsync=";
 
@@ -95,6 +95,12 @@ final class SoakCommand implements Callable<Integer> {
             description = "How long a process may grow before it is judged (default: a quarter of the run, from 1m to"
                     + " 10m).")
     private @Nullable Duration warmUp;
+
+    @Option(
+            names = "--busy-machine",
+            description = "Other programs may stall the servers: report latency without judging it, and tolerate rare"
+                    + " failed requests and elections. Losses and leaks remain faults.")
+    private boolean busyMachine;
 
     @Option(names = "--seed", description = "Decides the values and which followers are killed (default: random).")
     private long seed = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
@@ -164,6 +170,7 @@ final class SoakCommand implements Callable<Integer> {
                 Optional.ofNullable(killEvery == null && night ? NIGHT_KILL_EVERY : killEvery),
                 syncs,
                 night,
+                busyMachine,
                 seed);
     }
 

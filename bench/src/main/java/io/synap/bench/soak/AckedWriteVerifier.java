@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * writer.
  */
 final class AckedWriteVerifier {
-    private static final int PADDING_MAX = 400;
+    static final int PADDING_MAX = 400;
 
     /** Says whether a write that was sent and acknowledged at these times may be lost. */
     @FunctionalInterface
@@ -34,6 +34,8 @@ final class AckedWriteVerifier {
 
     private final String name;
     private final long seed;
+    private final String writer;
+    private final int paddingMax;
     private final LossExemption exemption;
     private final SoakFindings findings;
     private final NavigableMap<Long, Entry> open = new TreeMap<>();
@@ -45,17 +47,29 @@ final class AckedWriteVerifier {
     private boolean lastFound;
 
     AckedWriteVerifier(String name, long seed, LossExemption exemption, SoakFindings findings) {
+        this(name, seed, name, PADDING_MAX, exemption, findings);
+    }
+
+    private AckedWriteVerifier(
+            String name, long seed, String writer, int paddingMax, LossExemption exemption, SoakFindings findings) {
         this.name = name;
         this.seed = seed;
+        this.writer = writer;
+        this.paddingMax = paddingMax;
         this.exemption = exemption;
         this.findings = findings;
     }
 
+    /** A verifier without writes, which expects the values of this writer. */
+    AckedWriteVerifier withValues(String writer, int paddingMax) {
+        return new AckedWriteVerifier(name, seed, writer, paddingMax, exemption, findings);
+    }
+
     /** The value of a write: its number, and letters that follow from the number and the seed. */
     String value(long number) {
-        SplittableRandom random = new SplittableRandom(seed + number);
+        SplittableRandom random = new SplittableRandom(seed * 31 + ((long) writer.hashCode() << 32) + number);
         StringBuilder text = new StringBuilder().append(number).append(' ');
-        random.ints(1 + random.nextInt(PADDING_MAX), 'a', 'z' + 1).forEach(text::appendCodePoint);
+        random.ints(1 + random.nextInt(paddingMax), 'a', 'z' + 1).forEach(text::appendCodePoint);
         return text.toString();
     }
 
@@ -85,12 +99,19 @@ final class AckedWriteVerifier {
         }
     }
 
+    /** Looks for a write that was acknowledged to another verifier. */
+    synchronized void expect(long number) {
+        long now = System.nanoTime();
+        open.put(number, new Entry(now, now));
+    }
+
     /** A consumer has received this value, perhaps not for the first time. */
     void received(String value) {
         if (value.matches("\\d{1,18} [a-z]+") && value.equals(value(number(value)))) {
             found(number(value));
         } else {
-            findings.fault(Kind.ERROR, name + ": received a value that was never written: " + value);
+            String shown = value.substring(0, Math.min(value.length(), PADDING_MAX));
+            findings.fault(Kind.ERROR, name + ": received a value that was never written: " + shown);
         }
     }
 

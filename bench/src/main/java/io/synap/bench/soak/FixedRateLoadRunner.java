@@ -4,6 +4,8 @@ import io.synap.bench.load.FixedRateSchedule;
 import io.synap.bench.soak.SoakFindings.Kind;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -17,18 +19,26 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
     /** Without this limit, all steps that a kill has delayed would hit the server while it starts. */
     private static final long BEHIND_NANOS_MAX = Duration.ofSeconds(2).toNanos();
 
+    /** On a busy machine, this many steps and a hundredth of all may fail without a kill. */
+    private static final int FAILURES_TOLERATED = 3;
+
     /** Runs until the latch opens, and then checks the remaining writes. */
     void run(SoakContext run, CountDownLatch end) {
         FixedRateSchedule schedule = new FixedRateSchedule(System.nanoTime(), stepsPerSecond);
+        Map<Kind, Long> outcomes = new EnumMap<>(Kind.class);
         try {
             while (!end.await(schedule.nextNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                 if (System.nanoTime() - schedule.nextNanos() > BEHIND_NANOS_MAX) {
                     run.findings().add(Kind.SKIPPED);
                 } else {
-                    step(run, schedule.nextNanos());
+                    outcomes.merge(step(run, schedule.nextNanos()), 1L, Long::sum);
                 }
                 recordTime(run, schedule.nextNanos());
                 schedule.issue();
+            }
+            long failures = outcomes.getOrDefault(Kind.FAILED, 0L);
+            if (failures > FAILURES_TOLERATED + outcomes.getOrDefault(Kind.STEP, 0L) / 100) {
+                run.findings().fault(Kind.ERROR, family + ": " + failures + " steps failed without a kill");
             }
             load.finish();
         } catch (InterruptedException stopped) {
@@ -38,18 +48,25 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
         }
     }
 
-    private void step(SoakContext run, long dueNanos) throws InterruptedException {
+    private Kind step(SoakContext run, long dueNanos) throws InterruptedException {
         try {
             load.step();
             run.findings().add(Kind.STEP);
+            return Kind.STEP;
         } catch (IOException | RuntimeException failed) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             } else if (run.outages().disturbed(dueNanos, System.nanoTime())) {
                 run.findings().add(Kind.INTERRUPTED);
-            } else {
-                run.findings().fault(Kind.ERROR, family + ": a step failed without a kill: " + failed);
+                return Kind.INTERRUPTED;
             }
+            String text = family + ": a step failed without a kill: " + failed;
+            if (run.plan().busyMachine()) {
+                run.findings().note(Kind.FAILED, text);
+                return Kind.FAILED;
+            }
+            run.findings().fault(Kind.ERROR, text);
+            return Kind.ERROR;
         }
     }
 

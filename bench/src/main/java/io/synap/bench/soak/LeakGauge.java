@@ -7,12 +7,26 @@ enum LeakGauge {
     /** The JIT compiler and the allocators take memory in steps, for minutes. */
     RESIDENT("resident memory", "MiB", 32, 0.10),
     HEAP("heap after GC", "MiB", 2, 0.05),
+    /** The cache of the Raft log hides a small leak in {@link #HEAP}. */
+    OBJECTS("heap without byte arrays and Raft entries", "MiB", 2, 0.05),
     DIRECT("socket buffers", "MiB", 16, 0.25),
     DATA("stored data", "MiB", 2, 0.10),
     FILES("open files", "files", 16, 0.10),
     THREADS("threads", "threads", 8, 0.10),
     /** The logs grow and shrink by whole segments. */
     DISK("data folder", "MiB", 32, 0.25),
+    DISK_FILES("files in the data folder", "files", 64, 0.25),
+    WAL("write-ahead log", "MiB", 16, 0.25),
+    WAL_FILES("segments of the write-ahead log", "files", 4, 0.25),
+    /** It retains 32 MB, in segments of 8 MB, and can take longer than a warm-up to fill. */
+    RAFT("Raft log", "MiB", 48, 0.25),
+    RAFT_FILES("files of the Raft log", "files", 6, 0.25),
+    SNAPSHOTS("snapshots", "MiB", 4, 0.25),
+    SNAPSHOT_FILES("snapshot files", "files", 2, 0.25),
+    HISTORY("history", "MiB", 16, 0.25),
+    HISTORY_FILES("history files", "files", 48, 0.25),
+    /** Unlike latency, it hardly depends on other programs. */
+    CPU("CPU time", "% of a core", 5, 1),
     P50("latency, p50", "ms", 1, 1),
     P99("latency, p99", "ms", 20, 2);
 
@@ -29,7 +43,11 @@ enum LeakGauge {
     }
 
     String id() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    boolean isLatency() {
+        return this == P50 || this == P99;
     }
 
     String title() {

@@ -16,7 +16,6 @@ import io.synap.client.queue.QueueSettings;
 import io.synap.client.queue.StoredMessage;
 import io.synap.client.room.BlockingRooms;
 import io.synap.client.room.From;
-import io.synap.client.room.RoomItem;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.SharedGroupSettings;
 import io.synap.client.work.Handler;
@@ -155,37 +154,33 @@ final class MessagingSoakLoads {
     SoakLoad follow(String name) {
         BlockingRooms<String> rooms = room(name);
         AckedWriteVerifier verifier = run.verifier(name);
-        AtomicLong last = new AtomicLong(-1);
-        Listening listening = Live.forEach(consumer.rooms().follow(name, From.first()), item -> {
-            if (item instanceof RoomItem.Event<String> event) {
-                long offset = event.event().offset();
-                inOrder(name, last.getAndSet(offset), offset);
-                verifier.received(event.event().value());
-            } else if (item instanceof RoomItem.NotRecovered<String>
-                    && !run.plan().syncsWrites()) {
-                last.set(-1);
-            }
-        });
-        watch(name, listening.ended());
+        follow(name, name, verifier);
         return new DeliveryCheckedLoad(verifier, (_, value) -> rooms.publish(name, value));
     }
 
+    void follow(String room, String subscriber, AckedWriteVerifier verifier) {
+        RoomSequenceCheck check = new RoomSequenceCheck(run, subscriber, verifier);
+        watch(
+                subscriber,
+                Live.forEach(consumer.rooms().follow(room, From.first()), check).ended());
+    }
+
     /** A subscriber of a channel must receive each message once and in order, except around a kill. */
-    SoakLoad channel(String name) {
-        AckedWriteVerifier verifier = run.verifier(name, run.outages()::unheard);
+    AckedWriteVerifier subscribe(String channel, String subscriber) {
+        AckedWriteVerifier verifier =
+                run.verifier(subscriber, run.outages()::unheard).withValues(channel, AckedWriteVerifier.PADDING_MAX);
         AtomicLong last = new AtomicLong(-1);
-        Listening listening = Live.forEach(consumer.pubsub().subscribe(name), item -> {
+        Listening listening = Live.forEach(consumer.pubsub().subscribe(channel), item -> {
             if (item instanceof PubSubItem.Message<String> message) {
                 long number = AckedWriteVerifier.number(message.payload());
-                inOrder(name, last.getAndSet(number), number);
+                inOrder(subscriber, last.getAndSet(number), number);
                 verifier.received(message.payload());
             }
         });
-        watch(name, listening.ended());
+        watch(subscriber, listening.ended());
         // The answer follows that of the subscription, on the same connection.
-        var _ = consumer.pubsub().blocking().subscribers(name);
-        return new DeliveryCheckedLoad(
-                verifier, (_, value) -> publisher.pubsub().blocking().publish(name, value));
+        var _ = consumer.pubsub().blocking().subscribers(channel);
+        return verifier;
     }
 
     private BlockingRooms<String> room(String name) {

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,9 @@ final class SoakClients implements AutoCloseable {
      */
     private static final int CLUSTER_STORE_LANES = 4;
 
+    /** Below this rate one runner is enough, and fewer clients are killed, because their JVMs would need most of the CPU. */
+    private static final int LOW_RATE = 100;
+
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -31,6 +36,10 @@ final class SoakClients implements AutoCloseable {
     private final List<FixedRateLoadRunner> lanes = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final List<SynapClient> connections = new ArrayList<>();
+
+    /** For each node, the subscribers that use no other node. */
+    private final Map<String, MessagingSoakLoads> pinned = new LinkedHashMap<>();
+
     private final List<StorageSoakLoads.Resp> respConnections = new ArrayList<>();
     private final CountDownLatch end = new CountDownLatch(1);
     private final HttpClient http =
@@ -45,6 +54,16 @@ final class SoakClients implements AutoCloseable {
 
     /** Creates queues, rooms and projects, and starts the load. */
     void start(ChildProcessRegistry children) throws IOException {
+        for (int node = 0; node < run.nodes().size(); node++) {
+            SynapClient client = run.connectOnlyTo(node);
+            connections.add(client);
+            pinned.put(run.node(node).name(), new MessagingSoakLoads(run, client, client));
+        }
+        addHistory();
+        if (run.plan().busyMachine() && run.nodes().size() > 1) {
+            SoakLoad monitor = new ElectionMonitor(run, connect(0));
+            lanes.add(new FixedRateLoadRunner("elections", ElectionMonitor.STEPS_PER_SECOND, false, monitor));
+        }
         int sets = Math.ceilDiv(run.plan().stepsPerSecond(), SET_STEPS_PER_SECOND_MAX);
         for (int set = 0; set < sets; set++) {
             addSet(set, run.plan().stepsPerSecond() / 100.0 / sets);
@@ -56,7 +75,8 @@ final class SoakClients implements AutoCloseable {
         }
         lanes.add(new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND, false, slow));
         SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
-        lanes.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND, false, killed));
+        double share = Math.min(1, run.plan().stepsPerSecond() / (double) LOW_RATE);
+        lanes.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
         for (FixedRateLoadRunner loadRunner : lanes) {
             threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, end)));
         }
@@ -66,16 +86,39 @@ final class SoakClients implements AutoCloseable {
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
         MessagingSoakLoads consumers = new MessagingSoakLoads(run, writer, connect(set + 1));
-        int parts = run.nodes().size() > 1 ? CLUSTER_STORE_LANES : 1;
+        int parts = run.nodes().size() > 1 && run.plan().stepsPerSecond() >= LOW_RATE ? CLUSTER_STORE_LANES : 1;
         for (int part = 0; part < parts; part++) {
             addStores(set * parts + part, percent / parts, writer);
         }
         lanes.add(new FixedRateLoadRunner("queue", 12 * percent, true, consumers.queue("queue-" + set)));
         lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, consumers.group("group-" + set)));
         lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, consumers.follow("follow-" + set)));
-        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, consumers.channel("channel-" + set)));
+        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, consumers)));
         lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
         lanes.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
+    }
+
+    /** One subscriber fails over to another node, and each node has one that stays. */
+    private SoakLoad channel(String name, SynapClient writer, MessagingSoakLoads consumers) {
+        List<AckedWriteVerifier> subscribers = new ArrayList<>(List.of(consumers.subscribe(name, name)));
+        pinned.forEach((node, loads) -> subscribers.add(loads.subscribe(name, name + " on " + node)));
+        return new FanOutVerifier(subscribers)
+                .load((_, value) -> writer.pubsub().blocking().publish(name, value));
+    }
+
+    private void addHistory() {
+        HistoryLoad history = new HistoryLoad(run, connect(1));
+        List<AckedWriteVerifier> subscribers = new ArrayList<>();
+        pinned.forEach((node, loads) -> {
+            String name = HistoryLoad.ROOM + " on " + node;
+            subscribers.add(run.verifier(name).withValues(HistoryLoad.ROOM, HistoryLoad.PADDING_MAX));
+            loads.follow(HistoryLoad.ROOM, name, subscribers.getLast());
+        });
+        SoakLoad writes = history.writes(new FanOutVerifier(subscribers));
+        lanes.add(new FixedRateLoadRunner("history", HistoryLoad.STEPS_PER_SECOND, true, writes));
+        if (run.plan().syncsWrites()) {
+            lanes.add(new FixedRateLoadRunner("replay", HistoryLoad.REPLAYS_PER_SECOND, false, history.replays()));
+        }
     }
 
     private void addStores(int number, double percent, SynapClient writer) {

@@ -33,6 +33,11 @@ record SoakContext(
         return connect(endpoints(turn));
     }
 
+    /** A client that waits for its node while that is down. */
+    SynapClient connectOnlyTo(long turn) {
+        return connect(endpoints(turn).subList(0, 1));
+    }
+
     static SynapClient connect(List<String> endpoints) {
         ClientOptions options =
                 new ClientOptions().deadline(DEADLINE).backoff(Duration.ofMillis(50), Duration.ofMillis(500));
@@ -48,6 +53,6 @@ record SoakContext(
     }
 
     AckedWriteVerifier verifier(String name, AckedWriteVerifier.LossExemption exemption) {
-        return new AckedWriteVerifier(name, plan.seed() * 31 + ((long) name.hashCode() << 32), exemption, findings);
+        return new AckedWriteVerifier(name, plan.seed(), exemption, findings);
     }
 }

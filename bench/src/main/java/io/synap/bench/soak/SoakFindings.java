@@ -21,6 +21,10 @@ final class SoakFindings {
         EXCUSED,
         /** A step that failed because of a kill. */
         INTERRUPTED,
+        /** A step that failed without a kill, on a busy machine. */
+        FAILED,
+        /** An election without a kill, on a busy machine. */
+        ELECTION,
         /** A tick of the schedule that has run. */
         TICK,
         /** A record of a request that the window of its minute has counted. */
@@ -53,6 +57,14 @@ final class SoakFindings {
 
     synchronized void add(Kind kind, long count) {
         counts.merge(kind, count, Long::sum);
+    }
+
+    /** Counts and prints something that is no fault. */
+    synchronized void note(Kind kind, String text) {
+        add(kind);
+        if (count(kind) <= TEXTS_MAX) {
+            progress.accept("note: " + text);
+        }
     }
 
     synchronized void fault(Kind kind, String text) {

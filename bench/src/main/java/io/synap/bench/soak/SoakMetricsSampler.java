@@ -4,7 +4,6 @@ import io.synap.bench.server.BenchServer;
 import io.synap.bench.server.RestartableSynapNode;
 import io.synap.bench.system.ChildProcessRegistry;
 import io.synap.bench.system.LiveHeapHistogram;
-import java.io.File;
 import java.io.IOException;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -13,16 +12,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /** Takes the samples of all nodes and of the latency. Confined to the measuring thread. */
 final class SoakMetricsSampler {
     private static final double MIB = 1 << 20;
     private static final List<LeakGauge> SHOWN = List.of(
-            LeakGauge.RESIDENT, LeakGauge.HEAP, LeakGauge.FILES, LeakGauge.THREADS, LeakGauge.DISK, LeakGauge.P99);
+            LeakGauge.RESIDENT,
+            LeakGauge.HEAP,
+            LeakGauge.FILES,
+            LeakGauge.THREADS,
+            LeakGauge.DISK,
+            LeakGauge.CPU,
+            LeakGauge.P99);
     private static final int CLASSES_NAMED = 5;
 
+    private record CpuReading(long pid, long nanos, long cpuMicros) {}
+
+    private final Map<String, CpuReading> lastCpu = new HashMap<>();
     private final SoakContext run;
     private final ChildProcessRegistry children;
     private final GaugeDriftTracker watch;
@@ -41,20 +48,27 @@ final class SoakMetricsSampler {
         Map<LeakGauge, Double> highest = new EnumMap<>(LeakGauge.class);
         // The collection that a sample forces would count as latency.
         Histogram latency = run.latencies().pause();
+        boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
         for (RestartableSynapNode node : run.nodes()) {
+            // A data folder outlasts its processes, so it also shows what each kill leaves behind.
+            Map<LeakGauge, Double> disk = DataFolderUsage.of(node.folder());
+            watch.add(new GaugeDriftTracker.Sample(
+                    minutes, node.name(), Optional.of(node.name()).filter(_ -> warm), disk));
+            disk.forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
             try {
                 GaugeDriftTracker.Sample sample = sample(node, minutes);
                 watch.add(sample);
                 sample.values().forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
             } catch (IOException failed) {
                 node.requireAlive();
-                if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
-                    run.findings()
-                            .fault(SoakFindings.Kind.ERROR, node.name() + " has not answered a sample: " + failed);
+                String text = node.name() + " has not answered a sample: " + failed;
+                if (run.plan().busyMachine()) {
+                    run.findings().note(SoakFindings.Kind.FAILED, text);
+                } else if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
+                    run.findings().fault(SoakFindings.Kind.ERROR, text);
                 }
             }
         }
-        boolean warm = elapsedNanos >= run.plan().warmUp().toNanos();
         run.latencies().resume(warm);
         if (latency.getTotalCount() > 0) {
             Map<LeakGauge, Double> values = Map.of(
@@ -91,9 +105,14 @@ final class SoakMetricsSampler {
         values.put(LeakGauge.DATA, (node.dataBytes() - server.metric("synap_session_bytes")) / MIB);
         values.put(LeakGauge.FILES, (double) node.openFiles());
         values.put(LeakGauge.THREADS, (double) node.threads());
-        values.put(LeakGauge.DISK, bytes(node.folder().toFile()) / MIB);
+        CpuReading cpu = new CpuReading(pid, System.nanoTime(), server.cpuMicros());
+        CpuReading before = lastCpu.put(node.name(), cpu);
+        if (before != null && before.pid() == pid) {
+            values.put(LeakGauge.CPU, 1e5 * (cpu.cpuMicros() - before.cpuMicros()) / (cpu.nanos() - before.nanos()));
+        }
         LiveHeapHistogram heap = LiveHeapHistogram.of(children, pid);
         values.put(LeakGauge.HEAP, heap.bytes() / MIB);
+        values.put(LeakGauge.OBJECTS, objectBytes(heap) / MIB);
         stretch.ifPresent(name -> {
             firstHeaps.putIfAbsent(name, heap);
             lastHeaps.put(name, heap);
@@ -101,12 +120,11 @@ final class SoakMetricsSampler {
         return new GaugeDriftTracker.Sample(minutes, node.name(), stretch, values);
     }
 
-    /** A file that the server removes meanwhile counts as empty. */
-    private static long bytes(File file) {
-        File[] inside = file.listFiles();
-        return inside == null
-                ? file.length()
-                : Stream.of(inside).mapToLong(SoakMetricsSampler::bytes).sum();
+    private static long objectBytes(LiveHeapHistogram heap) {
+        return heap.bytesByClass().entrySet().stream()
+                .filter(each -> !each.getKey().equals("[B") && !each.getKey().contains("org.apache.ratis."))
+                .mapToLong(Map.Entry::getValue)
+                .sum();
     }
 
     /** The classes whose objects have grown most in this stretch. */

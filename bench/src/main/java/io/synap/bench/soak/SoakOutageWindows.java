@@ -19,6 +19,13 @@ final class SoakOutageWindows {
 
     private final List<Outage> all = new CopyOnWriteArrayList<>();
 
+    private final List<Outage> elections = new CopyOnWriteArrayList<>();
+
+    /** An election without a kill has ended between these times. It excuses only messages of channels. */
+    void election(long from, long to) {
+        elections.add(new Outage(from - RECOVERY_NANOS, to));
+    }
+
     /** Only one thread begins and ends outages. */
     void begin(long nanos) {
         all.add(new Outage(nanos, nanos + OPEN_NANOS));
@@ -30,7 +37,7 @@ final class SoakOutageWindows {
 
     /** Whether a request of this time may have failed or waited because of a kill. */
     boolean disturbed(long from, long to) {
-        return overlaps(from - RECOVERY_NANOS, to);
+        return overlaps(all, from - RECOVERY_NANOS, to);
     }
 
     /** The remaining recovery time of the last outage, which has ended; not positive if none. */
@@ -46,10 +53,10 @@ final class SoakOutageWindows {
 
     /** Whether a message of this time may have been on its way to a subscriber that lost its connection. */
     boolean unheard(long from, long to) {
-        return disturbed(from, to + UNSYNCED_NANOS);
+        return disturbed(from, to + UNSYNCED_NANOS) || overlaps(elections, from - RECOVERY_NANOS, to);
     }
 
-    private boolean overlaps(long from, long to) {
-        return all.stream().anyMatch(each -> from - each.end() <= 0 && each.begin() - to <= 0);
+    private static boolean overlaps(List<Outage> outages, long from, long to) {
+        return outages.stream().anyMatch(each -> from - each.end() <= 0 && each.begin() - to <= 0);
     }
 }

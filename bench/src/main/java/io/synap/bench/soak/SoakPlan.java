@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param killEvery zero for no kills; empty for kills in the last quarter only
  * @param syncsWrites whether a kill may lose nothing; otherwise it may lose the writes of the last second
  * @param night whether the load also has jobs, a schedule, records of requests and incidents
+ * @param busyMachine whether other programs may stall the servers, so that latency is reported and not judged
  */
 public record SoakPlan(
         Duration length,
@@ -21,6 +22,7 @@ public record SoakPlan(
         Optional<Duration> killEvery,
         boolean syncsWrites,
         boolean night,
+        boolean busyMachine,
         long seed) {
     private static final int SAMPLES = 60;
     private static final long SAMPLE_MILLIS_MIN = 3_000;
@@ -41,6 +43,28 @@ public record SoakPlan(
 
     Duration sampleEvery() {
         return Duration.ofMillis(Math.clamp(length.toMillis() / SAMPLES, SAMPLE_MILLIS_MIN, SAMPLE_MILLIS_MAX));
+    }
+
+    /** Whether one member is never killed. If kills go on all the time, only such a member can show a leak. */
+    boolean sparesMember() {
+        return nodes > 1 && killEvery.isPresent();
+    }
+
+    /** Whether each gauge must be judged: the run has enough samples for it even if half of them are left out. */
+    boolean mustJudgeAll() {
+        return sparesMember() && length.minus(warmUp).dividedBy(sampleEvery()) >= 4L * GaugeDrift.SAMPLES_MIN;
+    }
+
+    /**
+     * Whether the kill with this index is that of the leader. The leader and a follower take turns. But a long run
+     * keeps its first leader for the first half, to show the leaks of that role.
+     */
+    boolean killsLeader(int index) {
+        Duration half = length.dividedBy(2);
+        long before = mustJudgeAll()
+                ? kills().stream().filter(at -> at.compareTo(half) < 0).count()
+                : 0;
+        return index >= before && (index - before) % 2 == 0;
     }
 
     /** The times of the kills, from the start of the load. A kill hides a leak, so by default they come last. */

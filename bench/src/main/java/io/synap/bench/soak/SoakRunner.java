@@ -15,9 +15,11 @@ import io.synap.client.wire.Arguments;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +38,7 @@ public final class SoakRunner {
         "persistence.segment_bytes=4mb",
         "persistence.snapshot.log_bytes=16mb",
         "persistence.snapshot.interval_seconds=30",
+        "persistence.history.cache_bytes=1mb",
         "logs.retention_bytes=256kb",
         "resp.output_stall_seconds=10",
         "sse.stall_seconds=10",
@@ -48,6 +51,7 @@ public final class SoakRunner {
     private final SplittableRandom random;
     private final GaugeDriftTracker watch = new GaugeDriftTracker();
     private final SoakMetricsSampler sampler;
+    private final Set<String> reportedErrors = new HashSet<>();
 
     private SoakRunner(SoakContext run, ChildProcessRegistry children, Consumer<String> progress) {
         this.run = run;
@@ -88,9 +92,8 @@ public final class SoakRunner {
 
     private void load() throws IOException, InterruptedException {
         RestartableSynapNode firstLeader = RestartableSynapNode.leader(run.nodes());
-        // If kills go on all the time, only a member that is spared can show a leak.
-        Optional<RestartableSynapNode> spared = Optional.of(firstLeader)
-                .filter(_ -> run.nodes().size() > 1 && run.plan().killEvery().isPresent());
+        Optional<RestartableSynapNode> spared =
+                Optional.of(firstLeader).filter(_ -> run.plan().sparesMember());
         // The first sample loads classes in the servers, which is slow under load.
         report(0, sampler.sample(0));
         try (SoakClients clients = new SoakClients(run)) {
@@ -118,6 +121,7 @@ public final class SoakRunner {
             } else {
                 long elapsed = System.nanoTime() - begin;
                 report(elapsed, sampler.sample(elapsed));
+                run.nodes().forEach(this::checkLog);
                 // If a sample or a restart takes long, the clients still get time without one.
                 sample = Math.max(sample + every, System.nanoTime() - begin + every / 2);
             }
@@ -156,9 +160,8 @@ public final class SoakRunner {
         run.outages().end(System.nanoTime());
     }
 
-    /** The leader and a follower take turns. */
     private boolean leaderIsNext() {
-        return run.findings().count(Kind.SERVER_KILL) % 2 == 0;
+        return run.plan().killsLeader((int) run.findings().count(Kind.SERVER_KILL));
     }
 
     private RestartableSynapNode victim(Optional<RestartableSynapNode> spared) throws IOException {
@@ -202,6 +205,7 @@ public final class SoakRunner {
         // Ratis logs an error for each heartbeat that reaches a member while it starts.
         node.logged("ERROR").stream()
                 .filter(line -> !line.contains("ServerNotReadyException"))
+                .filter(reportedErrors::add)
                 .forEach(line -> run.findings().fault(Kind.ERROR, node.name() + " has logged " + line));
     }
 }

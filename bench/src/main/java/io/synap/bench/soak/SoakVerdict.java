@@ -50,6 +50,13 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
             metrics.add(count(Kind.REQUEST, "requests that add up", "records", MetricDirection.HIGHER));
             metrics.add(count(Kind.INCIDENT, "incidents with one alert", "incidents", MetricDirection.HIGHER));
         }
+        if (run.plan().busyMachine()) {
+            metrics.add(count(Kind.FAILED, "failed without a kill", "steps", MetricDirection.LOWER));
+            metrics.add(count(Kind.ELECTION, "elections without a kill", "elections", MetricDirection.LOWER));
+            if (run.findings().count(Kind.SKIPPED) > run.findings().count(Kind.STEP)) {
+                run.findings().fault(Kind.LATE, "the servers do not keep up with the rate; most steps were skipped");
+            }
+        }
         run.latencies().byFamily().entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .forEach(family ->
@@ -66,7 +73,9 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
     }
 
     private BenchmarkMetric latency(String family, double p99Millis) {
-        if (p99Millis > P99_MILLIS_MAX && run.latencies().canBeJudged()) {
+        if (p99Millis > P99_MILLIS_MAX
+                && run.latencies().canBeJudged()
+                && !run.plan().busyMachine()) {
             String text = ": the servers do not keep up with the rate; p99 is " + Math.round(p99Millis) + " ms";
             run.findings().fault(Kind.LATE, family + text);
         }
@@ -77,12 +86,16 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
         List<BenchmarkMetric> metrics = new ArrayList<>();
         Set<String> stretches = new LinkedHashSet<>();
         List<String> unjudged = new ArrayList<>();
+        List<String> notes = new ArrayList<>();
         for (LeakGauge gauge : LeakGauge.values()) {
+            if (run.plan().nodes() == 1 && (gauge == LeakGauge.RAFT || gauge == LeakGauge.RAFT_FILES)) {
+                continue;
+            }
             List<GaugeDriftTracker.PeriodDrift> judged = watch.judge(gauge);
             judged.forEach(each -> stretches.add(each.stretch()));
             judged.stream()
                     .filter(each -> each.drift().grows(run.plan().nodes() > 1))
-                    .forEach(this::fault);
+                    .forEach(each -> reportGrowth(each, notes));
             judged.stream()
                     .map(GaugeDriftTracker.PeriodDrift::drift)
                     .max(Comparator.comparingDouble(GaugeDrift::growth))
@@ -97,13 +110,16 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                             },
                             () -> unjudged.add(gauge.title()));
         }
-        List<String> notes = new ArrayList<>();
         if (!stretches.isEmpty()) {
             notes.add("judged: " + String.join(", ", stretches) + "; the figures are of the one that has grown most");
         }
         if (!unjudged.isEmpty()) {
-            notes.add("not judged, because no process has " + GaugeDrift.SAMPLES_MIN + " samples after its warm-up: "
-                    + String.join("; ", unjudged));
+            String text = "not judged, because no process has " + GaugeDrift.SAMPLES_MIN
+                    + " samples after its warm-up: " + String.join("; ", unjudged);
+            notes.add(text);
+            if (run.plan().mustJudgeAll()) {
+                run.findings().fault(Kind.DRIFT, text);
+            }
         }
         return new BenchScenarioResult.Measured(
                 "drift",
@@ -115,7 +131,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                         .toList());
     }
 
-    private void fault(GaugeDriftTracker.PeriodDrift judged) {
+    private void reportGrowth(GaugeDriftTracker.PeriodDrift judged, List<String> notes) {
         GaugeDrift drift = judged.drift();
         String text = String.format(
                 Locale.ROOT,
@@ -126,7 +142,13 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 drift.middle(),
                 drift.last(),
                 drift.gauge().unit());
-        String classes = drift.gauge() == LeakGauge.HEAP ? " " + grownClasses.apply(judged.stretch()) : "";
+        if (drift.gauge().isLatency() && run.plan().busyMachine()) {
+            notes.add(text + "; no fault on a busy machine");
+            return;
+        }
+        String classes = drift.gauge() == LeakGauge.HEAP || drift.gauge() == LeakGauge.OBJECTS
+                ? " " + grownClasses.apply(judged.stretch())
+                : "";
         run.findings().fault(Kind.DRIFT, text + classes);
     }
 

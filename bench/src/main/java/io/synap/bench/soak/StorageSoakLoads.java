@@ -123,16 +123,20 @@ final class StorageSoakLoads {
         return new WriteReadBackLoad(
                 verifier,
                 SIZE,
-                (number, value) -> {
-                    try {
-                        return value.equals(
-                                rooms.get(name, offsets[(int) (number % SIZE)]).value());
-                    } catch (RejectedException gone) {
-                        return false;
-                    }
-                },
+                (number, value) -> hasEvent(rooms, name, offsets[(int) (number % SIZE)], value),
                 (number, value) -> offsets[(int) (number % SIZE)] =
                         rooms.publish(name, value).offset());
+    }
+
+    static boolean hasEvent(BlockingRooms<String> rooms, String room, long offset, String value) {
+        try {
+            return value.equals(rooms.get(room, offset).value());
+        } catch (RejectedException refused) {
+            if (refused.code().endsWith("_NOT_FOUND") || refused.code().equals("OFFSET_OUT_OF_RANGE")) {
+                return false;
+            }
+            throw refused;
+        }
     }
 
     /** Batches of lines, each of which the search must find. */

@@ -118,6 +118,6 @@ class AckedWriteVerifierTest {
     }
 
     private static SoakPlan plan(Optional<Duration> killEvery) {
-        return new SoakPlan(Duration.ofMinutes(10), Duration.ZERO, 1, 100, killEvery, true, false, 1);
+        return new SoakPlan(Duration.ofMinutes(10), Duration.ZERO, 1, 100, killEvery, true, false, false, 1);
     }
 }

@@ -85,7 +85,8 @@ class GaugeDriftTest {
             watch.add(new GaugeDriftTracker.Sample(
                     i, "n0", process, Map.of(LeakGauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
         }
-        SoakPlan plan = new SoakPlan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, 1);
+        SoakPlan plan =
+                new SoakPlan(Duration.ofHours(1), Duration.ZERO, 1, 100, Optional.empty(), true, false, false, 1);
         SoakContext run = new SoakContext(
                 plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class SoakVerdictTest {
     private final SoakPlan plan =
-            new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 160, Optional.empty(), true, false, 1);
+            new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 160, Optional.empty(), true, false, false, 1);
     private final SoakContext run = new SoakContext(
             plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 

@@ -1,0 +1,43 @@
+package io.synap.bench.soak;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The writes of one publisher, each of which all subscribers must receive. Confined to the publisher's thread.
+ *
+ * @param subscribers a verifier for each, all with the same values
+ */
+record FanOutVerifier(List<AckedWriteVerifier> subscribers) {
+    /** Sends the write once. */
+    void write(AckedWriteVerifier.Write write) throws IOException, InterruptedException {
+        AckedWriteVerifier.Write nested = write;
+        for (AckedWriteVerifier subscriber : subscribers.subList(1, subscribers.size())) {
+            AckedWriteVerifier.Write inner = nested;
+            nested = (_, _) -> new DeliveryCheckedLoad(subscriber, inner).step();
+        }
+        new DeliveryCheckedLoad(subscribers.getFirst(), nested).step();
+    }
+
+    /** Waits until each subscriber has received the last writes. */
+    void end() throws InterruptedException {
+        DeliveryCheckedLoad.await(
+                () -> subscribers.stream().allMatch(each -> each.open().stream().noneMatch(each::expects)));
+        subscribers.forEach(AckedWriteVerifier::end);
+    }
+
+    SoakLoad load(AckedWriteVerifier.Write write) {
+        return new SoakLoad() {
+            @Override
+            public void step() throws IOException, InterruptedException {
+                write(write);
+            }
+
+            @Override
+            public void finish() throws IOException, InterruptedException {
+                write(write);
+                end();
+            }
+        };
+    }
+}

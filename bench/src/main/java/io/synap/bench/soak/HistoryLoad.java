@@ -1,0 +1,149 @@
+package io.synap.bench.soak;
+
+import io.synap.bench.server.RestartableSynapNode;
+import io.synap.bench.soak.SoakFindings.Kind;
+import io.synap.client.SynapClient;
+import io.synap.client.live.Listening;
+import io.synap.client.live.Live;
+import io.synap.client.room.BlockingRooms;
+import io.synap.client.room.From;
+import io.synap.client.room.RoomItem;
+import io.synap.client.room.RoomSettings;
+import java.io.IOException;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A room whose events are sealed into history files, read from disk, and deleted by retention. Thread-safe; each of
+ * its two loads is confined to its runner.
+ */
+final class HistoryLoad {
+    static final String ROOM = "history";
+
+    /** With the size of the values, 48 KB a second at any rate. That also fills the Raft log within the warm-up. */
+    static final double STEPS_PER_SECOND = 4;
+
+    static final int PADDING_MAX = 24_000;
+
+    /** Three members replay in turn, each before the events since its last replay leave {@link #READ_BACK}. */
+    static final double REPLAYS_PER_SECOND = 1 / 20.0;
+
+    private static final long MEMORY_BYTES = 256 << 10;
+    private static final int EVENTS_KEPT = 1_200;
+
+    /** About 4 MB, which is more than the room's memory and the read cache. */
+    private static final int READ_BACK = 360;
+
+    private static final String CACHE_MISSES = "synap_history_cache_reads_total{result=\"miss\"}";
+
+    private final SoakContext run;
+    private final BlockingRooms<String> rooms;
+    private final AckedWriteVerifier verifier;
+
+    /** The offsets of the newest acknowledged writes, by their numbers. Guarded by this. */
+    private final NavigableMap<Long, Long> offsets = new TreeMap<>();
+
+    HistoryLoad(SoakContext run, SynapClient client) {
+        this.run = run;
+        rooms = client.rooms().blocking();
+        rooms.create(ROOM, RoomSettings.unchanged().keepEvents(EVENTS_KEPT), MEMORY_BYTES);
+        verifier = run.verifier(ROOM).withValues(ROOM, PADDING_MAX);
+    }
+
+    /** Each step reads a sealed event by its offset, and publishes one, which each subscriber must receive. */
+    SoakLoad writes(FanOutVerifier subscribers) {
+        SoakLoad readBack = new WriteReadBackLoad(
+                verifier,
+                READ_BACK,
+                (number, value) -> {
+                    Long offset = acknowledged().get(number);
+                    return offset != null && StorageSoakLoads.hasEvent(rooms, ROOM, offset, value);
+                },
+                (number, value) -> subscribers.write((_, _) -> publish(number, value)));
+        return new SoakLoad() {
+            @Override
+            public void step() throws IOException, InterruptedException {
+                readBack.step();
+            }
+
+            @Override
+            public void finish() throws IOException, InterruptedException {
+                readBack.step();
+                readBack.finish();
+                subscribers.end();
+            }
+        };
+    }
+
+    private void publish(long number, String value) {
+        long offset = rooms.publish(ROOM, value).offset();
+        synchronized (this) {
+            offsets.put(number, offset);
+            offsets.headMap(number - READ_BACK, true).clear();
+        }
+    }
+
+    private synchronized NavigableMap<Long, Long> acknowledged() {
+        return new TreeMap<>(offsets);
+    }
+
+    /** Each step subscribes at an old offset on the next node, which serves the subscription from its own files. */
+    SoakLoad replays() {
+        return new SoakLoad() {
+            private long turn;
+
+            @Override
+            public void step() throws IOException, InterruptedException {
+                replay(turn++);
+            }
+
+            @Override
+            public void finish() throws IOException, InterruptedException {
+                for (int node = 0; node < run.nodes().size(); node++) {
+                    replay(node);
+                    requireDiskReads(run.node(node));
+                }
+            }
+        };
+    }
+
+    private void replay(long turn) throws IOException, InterruptedException {
+        NavigableMap<Long, Long> expected = acknowledged();
+        if (expected.isEmpty()) {
+            return;
+        }
+        String name = ROOM + " replayed on " + run.node(turn).name();
+        AckedWriteVerifier replayed = run.verifier(name).withValues(ROOM, PADDING_MAX);
+        expected.keySet().forEach(replayed::expect);
+        RoomSequenceCheck check = new RoomSequenceCheck(run, name, replayed);
+        Map.Entry<Long, Long> last = expected.lastEntry();
+        From first = From.offset(expected.firstEntry().getValue());
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        try (SynapClient client = run.connectOnlyTo(turn);
+                Listening listening = Live.forEach(client.rooms().follow(ROOM, first), item -> {
+                    check.accept(item);
+                    if (item instanceof RoomItem.Event<String> event
+                            && event.event().offset() >= last.getValue()) {
+                        done.complete(null);
+                    }
+                })) {
+            CompletableFuture.anyOf(done, listening.ended().toCompletableFuture())
+                    .get(SoakContext.DEADLINE.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException failed) {
+            throw new IOException(name + ": " + failed, failed);
+        }
+        replayed.open().forEach(replayed::missing);
+    }
+
+    /** Otherwise a run that seals nothing would pass. */
+    private void requireDiskReads(RestartableSynapNode node) throws IOException {
+        if (verifier.written() >= READ_BACK && node.server().metric(CACHE_MISSES) == 0) {
+            run.findings().fault(Kind.ERROR, node.name() + " has read no event from a history file");
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.synap.bench.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.bench.soak.SoakFindings.Kind;
+import io.synap.client.room.RoomItem;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class SoakSubscribersTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final SoakPlan plan =
+            new SoakPlan(Duration.ofHours(1), Duration.ZERO, 3, 20, Optional.empty(), true, false, true, 1);
+    private final SoakContext run = new SoakContext(
+            plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
+    private final AckedWriteVerifier verifier = subscriber("n0");
+    private final RoomSequenceCheck check = new RoomSequenceCheck(run, "n0", verifier);
+
+    @Test
+    void eventThatOneSubscriberMissesIsLost() throws Exception {
+        List<AckedWriteVerifier> all = List.of(verifier, subscriber("n1"), subscriber("n2"));
+        FanOutVerifier fanOut = new FanOutVerifier(all);
+        List<Long> sent = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            fanOut.write((number, value) -> {
+                sent.add(number);
+                (number == 1 ? all.subList(0, 2) : all).forEach(each -> each.received(value));
+            });
+        }
+        all.forEach(AckedWriteVerifier::end);
+
+        assertThat(sent).containsExactly(0L, 1L, 2L);
+        assertThat(run.findings().count(Kind.VERIFIED)).isEqualTo(8);
+        assertThat(run.findings().faults()).containsExactly("n2: write 1 was acknowledged and is lost");
+    }
+
+    @Test
+    void eventThatAReplayOmitsIsLost() {
+        List.of(5L, 6L, 7L).forEach(verifier::expect);
+        check.event(5, verifier.value(5));
+        check.event(7, verifier.value(7));
+        verifier.open().forEach(verifier::missing);
+
+        assertThat(run.findings().faults()).containsExactly("n0: write 6 was acknowledged and is lost");
+    }
+
+    @Test
+    void eventThatIsDeliveredOrStoredTwiceIsAFault() {
+        check.event(0, verifier.value(0));
+        check.event(0, verifier.value(0));
+        check.event(1, verifier.value(0));
+        check.event(9, verifier.value(2));
+
+        assertThat(run.findings().faults())
+                .containsExactly(
+                        "n0: received write 0 at offset 0 after write 0 at offset 0",
+                        "n0: received write 0 at offset 1 after write 0 at offset 0");
+    }
+
+    @Test
+    void gapOrLostCursorIsAFault() {
+        check.accept(new RoomItem.Gap<>("room", 3, 4, "1-4"));
+        check.accept(new RoomItem.NotRecovered<>("room", 1, 0));
+
+        assertThat(run.findings().count(Kind.ERROR)).isEqualTo(2);
+    }
+
+    @Test
+    void electionExcusesOnlyMessagesOfChannelsOfItsTime() {
+        run.outages().election(100 * SECOND, 102 * SECOND);
+
+        assertThat(run.outages().unheard(99 * SECOND, 99 * SECOND)).isTrue();
+        assertThat(run.outages().unheard(80 * SECOND, 81 * SECOND)).isFalse();
+        assertThat(run.outages().unheard(120 * SECOND, 121 * SECOND)).isFalse();
+        assertThat(run.outages().disturbed(101 * SECOND, 101 * SECOND)).isFalse();
+    }
+
+    private AckedWriteVerifier subscriber(String name) {
+        return run.verifier(name).withValues("room", AckedWriteVerifier.PADDING_MAX);
+    }
+}
