@@ -74,7 +74,11 @@ public final class SoakRunner {
                         .toArray(String[]::new));
         List<RestartableSynapNode> nodes = source.nodes(options, "n", plan.nodes());
         SoakContext run = new SoakContext(
-                plan, nodes, new SoakOutageWindows(), new SoakFindings(progress), new SoakLatencyRecorder());
+                plan,
+                nodes,
+                new SoakOutageWindows(plan.busyMachine()),
+                new SoakFindings(progress),
+                new SoakLatencyRecorder());
         SoakRunner soak = new SoakRunner(run, children, progress);
         try {
             RestartableSynapNode.start(nodes);
