@@ -185,7 +185,10 @@ final class MessagingSoakLoads {
 
     private BlockingRooms<String> room(String name) {
         BlockingRooms<String> rooms = publisher.rooms().blocking();
-        rooms.create(name, RoomSettings.unchanged().keepEvents(EVENTS_KEPT));
+        rooms.create(
+                name,
+                RoomSettings.unchanged()
+                        .keepEvents(Math.round(EVENTS_KEPT * run.plan().share())));
         return rooms;
     }
 

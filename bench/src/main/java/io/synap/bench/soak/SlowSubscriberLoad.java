@@ -26,7 +26,7 @@ final class SlowSubscriberLoad implements SoakLoad, AutoCloseable {
     private static final int SLOW_BUFFER = 8;
     private static final int SOCKET_BUFFER_BYTES = 4096;
 
-    /** Each socket stalls for 30 seconds, which fills the buffers of the kernel and then those of the server. */
+    /** Each socket stalls for at least 30 seconds, which fills the buffers of the kernel and then those of the server. */
     private static final int STEPS_FOR_SOCKET = 10 * STEPS_PER_SECOND;
 
     private static final int SOCKETS = 3;

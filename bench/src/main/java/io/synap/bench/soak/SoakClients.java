@@ -26,9 +26,6 @@ final class SoakClients implements AutoCloseable {
      */
     private static final int CLUSTER_STORE_LANES = 4;
 
-    /** Below this rate one runner is enough, and fewer clients are killed, because their JVMs would need most of the CPU. */
-    private static final int LOW_RATE = 100;
-
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -73,9 +70,10 @@ final class SoakClients implements AutoCloseable {
             night = new JobsAndAlertsLoad(run, writer);
             lanes.addAll(night.lanes(new MessagingSoakLoads(run, writer, connect(0)), http));
         }
-        lanes.add(new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND, false, slow));
+        double share = run.plan().share();
+        lanes.add(
+                new FixedRateLoadRunner("slow subscribers", SlowSubscriberLoad.STEPS_PER_SECOND * share, false, slow));
         SoakLoad killed = new KilledClient(run, children, "queue-0", "group-0");
-        double share = Math.min(1, run.plan().stepsPerSecond() / (double) LOW_RATE);
         lanes.add(new FixedRateLoadRunner("killed client", KilledClient.STEPS_PER_SECOND * share, false, killed));
         for (FixedRateLoadRunner loadRunner : lanes) {
             threads.add(Thread.ofVirtual().name(loadRunner.family()).start(() -> loadRunner.run(run, end)));
@@ -86,7 +84,7 @@ final class SoakClients implements AutoCloseable {
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
         MessagingSoakLoads consumers = new MessagingSoakLoads(run, writer, connect(set + 1));
-        int parts = run.nodes().size() > 1 && run.plan().stepsPerSecond() >= LOW_RATE ? CLUSTER_STORE_LANES : 1;
+        int parts = run.nodes().size() > 1 && run.plan().share() == 1 ? CLUSTER_STORE_LANES : 1;
         for (int part = 0; part < parts; part++) {
             addStores(set * parts + part, percent / parts, writer);
         }

@@ -24,6 +24,7 @@ public record SoakPlan(
         boolean night,
         boolean busyMachine,
         long seed) {
+    private static final double LOW_RATE = 100;
     private static final int SAMPLES = 60;
     private static final long SAMPLE_MILLIS_MIN = 3_000;
     private static final long SAMPLE_MILLIS_MAX = 60_000;
@@ -39,6 +40,14 @@ public record SoakPlan(
                         stepsPerSecond,
                         kills().size(),
                         seed);
+    }
+
+    /**
+     * Below 1 at a low rate. It scales the loads that would need most of the CPU then, and the retention that would
+     * take longer than the warm-up to fill.
+     */
+    double share() {
+        return Math.min(1, stepsPerSecond / LOW_RATE);
     }
 
     Duration sampleEvery() {
