@@ -265,10 +265,7 @@ public final class Shard implements CollectionCursor.Owner {
                 + records.usedBytes();
     }
 
-    /**
-     * The maximum number of logical bytes that an operation would add; 0 if it would be refused or changes nothing, and
-     * negative if it frees more than it adds.
-     */
+    /** The most logical bytes that an operation would add; 0 if it would be refused or changes nothing, negative if it frees more. */
     public long growth(long operation, long operationTime) {
         long now = Math.max(operationTime, time);
         byte type = EncodedOperation.type(operation);
