@@ -33,7 +33,8 @@ class CommandsTest {
     @Test
     void kvAlsoHasTheRowsOfTheOtherSuitesOfKeys() {
         assertThat(refusal("kv", "--alone", "--rows", "p3"))
-                .contains("stores, latency, http, monitor, growth, restart, snapshot, collections]");
+                .contains(
+                        "stores, latency, http, bare, first-seconds, monitor, growth, restart, snapshot, collections]");
     }
 
     @Test

@@ -147,6 +147,10 @@ public enum BenchmarkSuite {
         - **http**: wrk reads and writes one key with 64 bytes, on 50 connections without a pipeline. Redis and Valkey have
           no HTTP, so the CPU time of an HTTP GET stands beside that of their own GET of the same key, which
           redis-benchmark sends in the same way. The servers take turns, and a figure is the median of its rounds.
+        - **bare**: the same load beside a Vert.x handler that reads and writes a `ConcurrentHashMap`, and sends only the content
+          type and length. The speed of a shared machine changes within seconds, so compare the ratio.
+        - **first-seconds**: GET from the moment at which the server is ready, beside the same process when it is warm.
+          The result depends on the AOT cache.
         - **latency**: the open loop of [the key-value suite](benchmarks.md), from 10,000 requests a second on. A request does not
           wait for the response to the one before it, so high rates use the pipelining of HTTP/1.1.
         - **monitor**: the cost of [recording the server's own requests](../guides/api-monitoring/README.md), with storage and aggregation. A
@@ -195,6 +199,8 @@ public enum BenchmarkSuite {
           unacknowledged ones, and one `queue.ack` for each frame. The queue is filled over RESP before. The time is
           from the subscription to the answer to the last ack. Every message must arrive once, and the queue must be
           empty at the end. fsync each second.
+        - **bare**, **first-seconds**: as in [the HTTP suite](benchmarks-http.md#method), with `kv.get` on 50 WebSockets and a
+          generator that does not pause.
         """),
     CLIENT("Benchmarks: the Java client", """
         - One Synap server with default settings except for ports (fsync each second) runs on the same machine as the

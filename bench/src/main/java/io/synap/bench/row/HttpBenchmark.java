@@ -1,21 +1,22 @@
 package io.synap.bench.row;
 
+import static io.synap.bench.request.KeyRequest.KEY;
+import static io.synap.bench.request.KeyRequest.VALUE;
+
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.BenchHttpClient;
 import io.synap.bench.load.BenchRespClient;
-import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.RedisBenchmarkRunner;
-import io.synap.bench.load.WrkRunner;
+import io.synap.bench.request.KeyRequest;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
-import io.synap.bench.system.CpuStopwatch;
 import io.synap.bench.system.ExecutableFinder;
 import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.OperationCost;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * GET and PUT over HTTP, measured with wrk. Redis has no HTTP, so the CPU time of GET stands beside that of Redis' own
@@ -24,14 +25,8 @@ import java.util.Locale;
 public final class HttpBenchmark implements BenchmarkScenario {
     private static final Duration RUN = Duration.ofSeconds(3);
     private static final Duration QUICK_RUN = Duration.ofSeconds(1);
-    private static final String KEY = "bench:http";
-    private static final String VALUE = new LoadRequestEncoder().valueOf(0);
     private static final String BESIDE = "http.get-beside-resp.cpu";
     private static final long RESP_COUNT = 200_000;
-
-    private interface Load {
-        WrkRunner.Run run() throws IOException, InterruptedException;
-    }
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
@@ -41,19 +36,17 @@ public final class HttpBenchmark implements BenchmarkScenario {
         List<BenchServer> servers =
                 env.start(withPeers ? env.sources() : List.of(env.ours()), BenchPersistenceMode.NONE);
         BenchServer ours = servers.getFirst();
-        String url = prepare(ours, KEY);
-        WrkRunner wrk = new WrkRunner(env.children(), env.settings().clients());
-        var _ = wrk.put(url, VALUE, run);
-        var _ = wrk.run(url, run.multipliedBy(2));
+        var _ = prepare(ours, KEY);
+        var _ = KeyRequest.HTTP_PUT.run(env, ours, run);
+        var _ = KeyRequest.HTTP_GET.run(env, ours, run.multipliedBy(2));
         for (int round = 0; round < env.rounds(); round++) {
             for (BenchServer server : env.turns(round, servers)) {
-                double cpu = server.equals(ours)
-                        ? sample(env, ours, "GET", () -> wrk.run(url, run))
-                        : respCpuMicros(env, server);
+                double cpu =
+                        server.equals(ours) ? sample(env, ours, KeyRequest.HTTP_GET, run) : respCpuMicros(env, server);
                 env.versusRedis(BESIDE, "HTTP GET beside the peer's own GET", "µs CPU/req")
                         .add(server.name(), cpu);
                 if (server.equals(ours)) {
-                    var _ = sample(env, ours, "PUT", () -> wrk.put(url, VALUE, run));
+                    var _ = sample(env, ours, KeyRequest.HTTP_PUT, run);
                 }
             }
         }
@@ -61,15 +54,12 @@ public final class HttpBenchmark implements BenchmarkScenario {
     }
 
     /** Returns the CPU time of a request. */
-    private static double sample(BenchmarkEnvironment env, BenchServer server, String method, Load load)
+    private static double sample(BenchmarkEnvironment env, BenchServer server, KeyRequest request, Duration run)
             throws IOException, InterruptedException {
-        CpuStopwatch watch = new CpuStopwatch(server::cpuMicros);
-        WrkRunner.Run done = load.run();
-        double cpu = watch.per(done.requests()).serverMicros();
-        String id = "http." + method.toLowerCase(Locale.ROOT);
-        env.own(id + ".requests", method + " /api/v1/kv/{key}", "req/s").add(done.requestsPerSecond());
-        env.own(id + ".cpu", method + " /api/v1/kv/{key}", "µs CPU/req").add(cpu);
-        return cpu;
+        OperationCost cost = request.run(env, server, run);
+        env.own(request.id + ".requests", request.title, "req/s").add(cost.perSecond());
+        env.own(request.id + ".cpu", request.title, "µs CPU/req").add(cost.serverMicros());
+        return cost.serverMicros();
     }
 
     /** The same key and value, and as many connections, without a pipeline. */

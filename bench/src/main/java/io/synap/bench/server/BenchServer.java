@@ -58,6 +58,17 @@ public final class BenchServer implements AutoCloseable {
         return new BenchServer(name, port, 0, Optional.of(child), Optional.of(greeting), OptionalLong.of(child.pid()));
     }
 
+    /** A server that supports only HTTP. */
+    static BenchServer http(String name, int port, ChildProcess child) {
+        return new BenchServer(
+                name,
+                port,
+                port,
+                Optional.of(child),
+                Optional.of(ReadinessHandshake.NONE),
+                OptionalLong.of(child.pid()));
+    }
+
     /** A Synap server. Its launcher becomes the server, so they have one process id. */
     static BenchServer ofLauncher(String name, int port, int httpPort, ChildProcess child) {
         BenchServer server = started(name, port, httpPort, child);

@@ -27,6 +27,9 @@ import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.pubsub.PubSubBenchTopology;
 import io.synap.bench.pubsub.RespPubSubProtocol;
 import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.request.BareVertxBenchmark;
+import io.synap.bench.request.FirstSecondsBenchmark;
+import io.synap.bench.request.KeyRequest;
 import io.synap.bench.row.ApiBenchmarkContext;
 import io.synap.bench.row.ApiBenchmarkScripts;
 import io.synap.bench.row.BrokerThroughputBenchmark;
@@ -180,13 +183,13 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::pubSub),
             new Entry(
                     BenchmarkSuite.HTTP,
-                    "GET and PUT over HTTP, beside the GET of Redis and Valkey.",
+                    "GET and PUT over HTTP, beside a bare Vert.x handler and the GET of Redis and Valkey.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
                     BenchSuiteRegistry::http),
             new Entry(
                     BenchmarkSuite.WEBSOCKET,
-                    "WebSockets: a room with many subscribers, idle connections, a queue.",
+                    "WebSockets: a room with many subscribers, idle connections, a queue, requests.",
                     new Sizes(0, 5),
                     new Sizes(0, 2),
                     BenchSuiteRegistry::webSocket),
@@ -394,6 +397,8 @@ public final class BenchSuiteRegistry {
     private static void http(SuitePlan plan) {
         plan.besideRedis()
                 .add("http", new HttpBenchmark())
+                .add("bare", new BareVertxBenchmark(List.of(KeyRequest.HTTP_GET, KeyRequest.HTTP_PUT)))
+                .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.HTTP_GET))
                 .add("latency", new LatencyBenchmark("http.latency", "HTTP GET and PUT", LoadProtocol.HTTP, 10_000))
                 .add("monitor", new MonitoringOverheadBenchmark());
     }
@@ -401,7 +406,9 @@ public final class BenchSuiteRegistry {
     private static void webSocket(SuitePlan plan) {
         plan.add("room-1000", new RoomFanoutBenchmark())
                 .add("idle-20000", new IdleWebSocketBenchmark())
-                .add("queue", QueueDrainBenchmarks::webSocket);
+                .add("queue", QueueDrainBenchmarks::webSocket)
+                .add("bare", new BareVertxBenchmark(List.of(KeyRequest.WEBSOCKET_GET)))
+                .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.WEBSOCKET_GET));
     }
 
     private static void client(SuitePlan plan) {

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -30,11 +29,12 @@ public final class WebSocketEventLoop implements AutoCloseable {
      * The pause between two turns, so that one turn reads many frames; otherwise the server would wake this thread for
      * each frame. It is part of every measured latency.
      */
-    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final Duration PAUSE = Duration.ofNanos(500_000);
 
     private record PendingRegistration(BenchWebSocket link, String rest, String first) {}
 
     private final int port;
+    private final long pauseNanos;
     private final Selector selector = Selector.open();
     private final List<BenchWebSocket> links = new ArrayList<>();
     private final LoadThreads reader = new LoadThreads(1);
@@ -44,7 +44,12 @@ public final class WebSocketEventLoop implements AutoCloseable {
     private final AtomicLong pings = new AtomicLong();
 
     public WebSocketEventLoop(int port) throws IOException {
+        this(port, PAUSE);
+    }
+
+    WebSocketEventLoop(int port, Duration pause) throws IOException {
         this.port = port;
+        this.pauseNanos = pause.toNanos();
         var _ = reader.start(this::run);
     }
 
@@ -99,7 +104,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
             while (selector.isOpen()) {
                 selector.select(key -> ready(key, in));
                 greet();
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(pauseNanos);
             }
         } catch (ClosedSelectorException ended) {
             return;
