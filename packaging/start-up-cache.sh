@@ -22,7 +22,7 @@ make_start_up_caches() {
     folder=$(mktemp -d)
     : >"$folder/began"
     trial "$folder" fill &&
-        trial "$folder" exercise -XX:AOTCacheOutput="$cache.$$" &&
+        trial "$folder" exercise_under_load -XX:AOTCacheOutput="$cache.$$" &&
         trial "$folder" exercise_commands || status=1
     [[ -s $cache.$$ && -s $commands.$$ ]] || status=1
     if [[ $server_jar -nt $folder/began ]]; then
@@ -140,6 +140,12 @@ exercise() {
         local reader=$!
         wait_until 5 gone "$reader" || kill "$reader"
     ) || true
+}
+
+# Without the profiles from this load, a server answers requests at a fraction of its speed for its first seconds.
+exercise_under_load() {
+    exercise "$@"
+    "$java_home/bin/java" -XX:TieredStopAtLevel=1 -Xmx64m -cp "$server_jar" io.synap.server.cli.TrainingLoadMain "$@"
 }
 
 # Runs one program with commands to the server, whose cache is for all commands but the server itself.

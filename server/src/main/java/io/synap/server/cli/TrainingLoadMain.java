@@ -1,0 +1,177 @@
+package io.synap.server.cli;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The load under which the launcher records the AOT cache: reads and writes of keys over HTTP, WebSocket and RESP, without a pipeline.
+ * Only methods that reach the optimizing compiler get a profile, which takes more requests than a shell script can send. Confined to
+ * the main thread.
+ */
+public final class TrainingLoadMain {
+    private static final int CONNECTIONS_EACH = 4;
+    private static final int ROUNDS = 10_000;
+    /** Each connection is opened again after this many requests, so that the profiles contain that too. */
+    private static final int ROUNDS_PER_CONNECTION = 500;
+
+    private static final int TIMEOUT_MILLIS = 60_000;
+    private static final String KEY = "training:key";
+    private static final String VALUE = "v".repeat(64);
+    private static final String GET =
+            "{\"command\":\"kv.get\",\"request_id\":\"1\",\"payload\":{\"key\":\"" + KEY + "\"}}";
+    private static final String SET =
+            "{\"command\":\"kv.set\",\"request_id\":\"2\",\"payload\":{\"key\":\"" + KEY + "\",\"value\":\"v\"}}";
+    private static final String JSON = "User-Agent: synap\r\nAccept: */*\r\nContent-Type: application/json\r\n";
+    private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+            + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
+
+    private enum Protocol {
+        HTTP,
+        WEBSOCKET,
+        RESP
+    }
+
+    /** Sends its requests in a cycle. The first one is a write. */
+    private record Connection(Protocol protocol, Socket socket, DataInputStream in, List<String> requests) {}
+
+    private TrainingLoadMain() {}
+
+    /** @param arguments the server's ports on the loopback interface: HTTP, then RESP */
+    public static void main(String[] arguments) throws IOException {
+        var _ = run(Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]), ROUNDS);
+    }
+
+    /**
+     * Returns the number of requests.
+     *
+     * @throws IOException also if a request is refused
+     */
+    static long run(int httpPort, int respPort, int rounds) throws IOException {
+        long requests = 0;
+        for (int done = 0; done < rounds; done += ROUNDS_PER_CONNECTION) {
+            List<Connection> connections = new ArrayList<>();
+            try {
+                for (int i = 0; i < CONNECTIONS_EACH; i++) {
+                    openEach(httpPort, respPort, connections);
+                }
+                for (int round = 0; round < Math.min(ROUNDS_PER_CONNECTION, rounds - done); round++) {
+                    for (Connection each : connections) {
+                        send(each, each.requests().get(round % each.requests().size()));
+                    }
+                    for (Connection each : connections) {
+                        readReply(each);
+                    }
+                    requests += connections.size();
+                }
+            } finally {
+                for (Connection each : connections) {
+                    each.socket().close();
+                }
+            }
+        }
+        return requests;
+    }
+
+    private static void openEach(int httpPort, int respPort, List<Connection> opened) throws IOException {
+        String path = "/api/v1/kv/" + KEY;
+        String get = http("GET " + path, "", "");
+        String put = http("PUT " + path, "", VALUE);
+        opened.add(open(Protocol.HTTP, httpPort, put, get, get));
+        opened.add(open(
+                Protocol.HTTP,
+                httpPort,
+                http("PUT " + path, JSON, "{\"value\":\"" + VALUE + "\"}"),
+                http("GET " + path, JSON, ""),
+                http("POST /api/v1/command", JSON, SET),
+                http("POST /api/v1/command", JSON, GET)));
+        opened.add(open(Protocol.RESP, respPort, resp("SET", KEY, VALUE), resp("GET", KEY)));
+        opened.add(open(Protocol.WEBSOCKET, httpPort, frame(SET), frame(GET), frame(GET)));
+        send(opened.getLast(), http("GET /ws", UPGRADE, ""));
+        readResponse(opened.getLast().in(), "101");
+    }
+
+    private static Connection open(Protocol protocol, int port, String... requests) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        socket.setTcpNoDelay(true);
+        DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        return new Connection(protocol, socket, in, List.of(requests));
+    }
+
+    private static String http(String methodAndPath, String headers, String body) {
+        String length = body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n";
+        return methodAndPath + " HTTP/1.1\r\nHost: 127.0.0.1:80\r\n" + headers + length + "\r\n" + body;
+    }
+
+    private static String resp(String... words) {
+        StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
+        for (String word : words) {
+            request.append("$" + word.length() + "\r\n" + word + "\r\n");
+        }
+        return request.toString();
+    }
+
+    /** A text frame of less than 126 bytes, with a mask of zeros. */
+    private static String frame(String text) {
+        return "\u0081" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
+    }
+
+    private static void send(Connection connection, String request) throws IOException {
+        connection.socket().getOutputStream().write(request.getBytes(ISO_8859_1));
+    }
+
+    private static void readReply(Connection connection) throws IOException {
+        DataInputStream in = connection.in();
+        switch (connection.protocol()) {
+            case HTTP -> readResponse(in, "20");
+            case WEBSOCKET -> readFrame(in);
+            case RESP -> {
+                String line = readLine(in);
+                require(!line.startsWith("-"), line);
+                if (line.startsWith("$")) {
+                    in.skipNBytes(Integer.parseInt(line.substring(1)) + 2L);
+                }
+            }
+        }
+    }
+
+    private static void readResponse(DataInputStream in, String statusPrefix) throws IOException {
+        String status = readLine(in);
+        require(status.startsWith("HTTP/1.1 " + statusPrefix), status);
+        int length = 0;
+        for (String line = readLine(in); !line.isEmpty(); line = readLine(in)) {
+            if (line.startsWith("content-length: ")) {
+                length = Integer.parseInt(line.substring(line.indexOf(' ') + 1));
+            }
+        }
+        in.skipNBytes(length);
+    }
+
+    private static void readFrame(DataInputStream in) throws IOException {
+        int length = in.readUnsignedShort() & 0x7f;
+        String text = new String(in.readNBytes(length < 126 ? length : in.readUnsignedShort()), ISO_8859_1);
+        require(text.contains("\"success\":true"), text);
+    }
+
+    private static String readLine(DataInputStream in) throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (int next; (next = in.readUnsignedByte()) != '\r'; ) {
+            line.append((char) next);
+        }
+        in.skipNBytes(1);
+        return line.toString();
+    }
+
+    private static void require(boolean succeeded, String reply) throws IOException {
+        if (!succeeded) {
+            throw new IOException("the server answered " + reply);
+        }
+    }
+}

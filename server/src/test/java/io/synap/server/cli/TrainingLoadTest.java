@@ -1,0 +1,33 @@
+package io.synap.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.synap.server.lifecycle.SynapServer;
+import io.synap.server.lifecycle.TestServer;
+import org.junit.jupiter.api.Test;
+
+final class TrainingLoadTest {
+    @Test
+    void theServerAcceptsEveryRequestOfTheTraining() throws Exception {
+        SynapServer server = TestServer.start("persistence.enabled=false");
+        try {
+            assertThat(TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 4))
+                    .isEqualTo(4 * 16);
+        } finally {
+            server.close();
+        }
+    }
+
+    @Test
+    void aRefusedRequestEndsTheTraining() throws Exception {
+        SynapServer server = TestServer.start("persistence.enabled=false", "http.connections_max=1");
+        try {
+            assertThatIOException()
+                    .isThrownBy(() -> TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 4))
+                    .withMessageStartingWith("the server answered HTTP/1.1 503");
+        } finally {
+            server.close();
+        }
+    }
+}
