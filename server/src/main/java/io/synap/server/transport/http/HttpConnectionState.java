@@ -7,6 +7,7 @@ import io.synap.server.core.admin.ClientListEntry;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.Http1ResponseEncoder;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.transport.http.header.TrustedProxies;
 import io.vertx.core.Future;
@@ -54,6 +55,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
 
     /** Who the client is, by the credentials of its last request. */
     final ConnectionAuthState client;
+
+    /** Null with HTTP/2. */
+    @Nullable
+    Http1ResponseEncoder encoder;
 
     private Phase phase = Phase.FRESH;
     private long sinceNanos;
@@ -172,6 +177,10 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     void abort(HttpVersion version) {
         closing();
         Channel channel = VertxInternals.handlerContext(connection).channel();
+        if (encoder != null) {
+            // The replies to earlier requests of a pipeline are complete.
+            encoder.flushQueued();
+        }
         if (channel.isOpen()) {
             if (version == HttpVersion.HTTP_1_0) {
                 // Without chunks, the usual end of a connection is the end of a complete body.

@@ -8,6 +8,7 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ConnectionLimit;
 import io.synap.server.core.security.Authenticator;
 import io.synap.server.core.socket.HalfCloseHandler;
+import io.synap.server.core.socket.Http1ResponseEncoder;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.transport.http.grpc.GrpcPortHint;
 import io.synap.server.transport.http.header.TrustedProxies;
@@ -34,6 +35,7 @@ final class HttpConnectionTracker {
     private final HttpLimits limits;
     private final TrustedProxies proxies;
     private final HttpMetrics metrics;
+    private final Http1ResponseEncoder.Shared encoders;
 
     HttpConnectionTracker(
             HttpConnectionRegistry clients,
@@ -41,7 +43,9 @@ final class HttpConnectionTracker {
             Executor loop,
             HttpLimits limits,
             TrustedProxies proxies,
-            HttpMetrics metrics) {
+            HttpMetrics metrics,
+            Http1ResponseEncoder.Shared encoders) {
+        this.encoders = encoders;
         this.authenticator = authenticator;
         this.loop = loop;
         this.clients = clients;
@@ -68,6 +72,7 @@ final class HttpConnectionTracker {
             context.pipeline().remove(IdleStateHandler.class);
         }
         if (!http2) {
+            state.encoder = Http1ResponseEncoder.install(context.pipeline(), encoders);
             context.pipeline().addBefore(context.name(), "state", state);
             HalfCloseHandler.allow(context.channel(), true);
             if (!connection.isSsl()) {

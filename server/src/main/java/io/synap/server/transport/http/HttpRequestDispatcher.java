@@ -217,6 +217,9 @@ final class HttpRequestDispatcher {
         HttpServerExchange exchange = new HttpServerExchange(this, request, connection, out);
         commands.trace(exchange);
         connection.requested(exchange.startNanos());
+        if (connection.encoder != null) {
+            connection.encoder.requested(exchange.isHead());
+        }
         exchange.number = connection.requests();
         LeaderTracker leadership = node.leadership();
         connection.fromMember(leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER)));

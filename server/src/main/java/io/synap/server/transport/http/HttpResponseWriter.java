@@ -8,6 +8,7 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.logging.RequestLoggingContext;
 import io.synap.server.core.quota.ClientRateLimiter;
+import io.synap.server.core.socket.Http1ResponseEncoder;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.transport.http.grpc.GrpcCall;
@@ -25,6 +26,7 @@ import java.lang.ref.Cleaner;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -119,7 +121,7 @@ final class HttpResponseWriter {
 
     private void sendGrpc(HttpServerExchange exchange, GrpcCall call) {
         MultiMap headers = HttpHeaders.headers().add(HeaderNames.CONTENT_TYPE, exchange.contentType());
-        addReplyHeaders(exchange, headers);
+        setAll(exchange.headers(), headers);
         addLimits(exchange, headers);
         Buffer body = exchange.prepared == null ? exchange.out().toBuffer() : exchange.prepared;
         Future<Void> sent = call.reply(exchange.status(), headers, body);
@@ -248,21 +250,15 @@ final class HttpResponseWriter {
             response.setStatusCode(status);
         }
         MultiMap headers = response.headers();
-        // The response has none of these headers yet. Vert.x adds a header faster than it sets one.
-        if (mayHaveBody(status)) {
-            headers.add(HeaderNames.CONTENT_TYPE, exchange.contentType());
-            addPolicies(exchange, headers);
+        List<CharSequence> common = commonHeaders(exchange);
+        Http1ResponseEncoder encoder = exchange.connection.encoder;
+        if (encoder != null) {
+            encoder.defaults(common);
+        } else {
+            setAll(common, headers);
         }
-        headers.add(HeaderNames.SNIFF, HeaderNames.NO_SNIFF);
-        headers.add(HeaderNames.REQUEST_ID, exchange.requestId());
-        headers.add(HeaderNames.DATE, date());
-        long version = exchange.version();
-        headers.add(HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
-        headers.add(HeaderNames.VARY, version < 0 ? HeaderNames.BY_ORIGIN : HeaderNames.BY_TYPE_AND_ORIGIN);
-        if (version >= 0) {
-            String number = Long.toString(version);
-            headers.add(HeaderNames.VERSION, number);
-            headers.add(HeaderNames.ETAG, '"' + number + exchange.form + '"');
+        if (mayHaveBody(status)) {
+            addPolicies(exchange, headers);
         }
         if (exchange.connection.secure && !CorsOriginGuard.isLoopback(exchange.request())) {
             headers.add(HeaderNames.STRICT_TRANSPORT, HeaderNames.ONE_YEAR);
@@ -273,7 +269,7 @@ final class HttpResponseWriter {
             headers.set(HeaderNames.ALLOW_CREDENTIALS, HeaderNames.TRUE);
             headers.set(HeaderNames.EXPOSE_HEADERS, HeaderNames.EXPOSED);
         }
-        addReplyHeaders(exchange, headers);
+        setAll(exchange.headers(), headers);
         HttpConnectionCloser.beforeReply(exchange);
         if (exchange.connection.isClosing()) {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -286,12 +282,34 @@ final class HttpResponseWriter {
         addLimits(exchange, headers);
     }
 
-    private static void addReplyHeaders(HttpServerExchange exchange, MultiMap headers) {
-        @Nullable List<CharSequence> more = exchange.headers();
-        if (more != null) {
-            for (int i = 0; i < more.size(); i += 2) {
-                headers.set(more.get(i), more.get(i + 1));
-            }
+    /** The names and values of the headers that nearly every reply has. Of a client's input they contain only the validated request ID. */
+    private List<CharSequence> commonHeaders(HttpServerExchange exchange) {
+        List<CharSequence> headers = new ArrayList<>(16);
+        if (mayHaveBody(exchange.status())) {
+            add(headers, HeaderNames.CONTENT_TYPE, exchange.contentType());
+        }
+        add(headers, HeaderNames.SNIFF, HeaderNames.NO_SNIFF);
+        add(headers, HeaderNames.REQUEST_ID, exchange.requestId());
+        add(headers, HeaderNames.DATE, date());
+        long version = exchange.version();
+        add(headers, HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
+        add(headers, HeaderNames.VARY, version < 0 ? HeaderNames.BY_ORIGIN : HeaderNames.BY_TYPE_AND_ORIGIN);
+        if (version >= 0) {
+            String number = Long.toString(version);
+            add(headers, HeaderNames.VERSION, number);
+            add(headers, HeaderNames.ETAG, '"' + number + exchange.form + '"');
+        }
+        return headers;
+    }
+
+    private static void add(List<CharSequence> headers, CharSequence name, CharSequence value) {
+        headers.add(name);
+        headers.add(value);
+    }
+
+    private static void setAll(@Nullable List<CharSequence> namesAndValues, MultiMap headers) {
+        for (int i = 0; namesAndValues != null && i < namesAndValues.size(); i += 2) {
+            headers.set(namesAndValues.get(i), namesAndValues.get(i + 1));
         }
     }
 

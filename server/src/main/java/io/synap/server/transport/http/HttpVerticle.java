@@ -6,6 +6,7 @@ import io.synap.server.core.command.LeaderForwardingPolicy;
 import io.synap.server.core.dispatch.CommandExecutor;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.socket.Http1ResponseEncoder;
 import io.synap.server.core.socket.TcpKeepAlive;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker;
@@ -55,7 +56,13 @@ final class HttpVerticle extends VerticleBase {
                 services.node(), services.control(), services.limits(), setup.calls(), timers, loop);
         HttpRouteBinder declared = services.routes(commands, setup.calls());
         HttpConnectionTracker connections = new HttpConnectionTracker(
-                services.clients(), services.control().authenticator(), loop, limits, setup.proxies(), setup.metrics());
+                services.clients(),
+                services.control().authenticator(),
+                loop,
+                limits,
+                setup.proxies(),
+                setup.metrics(),
+                new Http1ResponseEncoder.Shared(timers));
         LeaderRouter route = new LeaderRouter(services.node(), vertx, context);
         ShardGroupConnector groups = new ShardGroupConnector(vertx, route, setup.peers(), limits.connectionsMax());
         SubscriptionTransport.Loop own =

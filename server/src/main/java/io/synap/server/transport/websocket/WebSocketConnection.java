@@ -188,7 +188,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     @Override
     public void channelReadComplete(ChannelHandlerContext own) {
-        endTurn();
+        loop.readComplete(this);
     }
 
     @Override
@@ -306,7 +306,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         endTurn();
     }
 
-    private void endTurn() {
+    void endTurn() {
         answerCloseFrame();
         if (closing.isLingering() && (!mustLinger() || closing.isOverdue(System.nanoTime()))) {
             release();

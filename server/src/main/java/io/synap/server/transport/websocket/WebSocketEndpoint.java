@@ -15,6 +15,7 @@ import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.node.ReplicationRole;
+import io.synap.server.core.socket.ReplyFlushQueue;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.core.topology.LeaderTracker.Server;
 import io.synap.server.core.topology.MemberLink;
@@ -59,6 +60,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
     private final ArrayDeque<WebSocketConnection> touched = new ArrayDeque<>();
+    private final ReplyFlushQueue<WebSocketConnection> flushes;
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> largeScratch = new IdentityHashMap<>();
     private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
@@ -74,6 +76,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;
+        this.flushes = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endTurn);
         loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
         LeaderTracker leadership = loop.node().leadership();
         if (leadership != null) {
@@ -301,6 +304,24 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                 // Other connections still get their turn.
                 next.failed(fault);
             }
+        }
+    }
+
+    /** Ends the turn of a connection that was read, together with those of the others that were ready. */
+    void readComplete(WebSocketConnection connection) {
+        if (connection.isClosing() || connection.isClosed()) {
+            // The end of its input can follow at once, and would close the channel before the close frame is sent.
+            connection.endTurn();
+        } else {
+            flushes.add(connection, System.nanoTime());
+        }
+    }
+
+    private static void endTurn(WebSocketConnection connection) {
+        try {
+            connection.endTurn();
+        } catch (Throwable fault) {
+            connection.failed(fault);
         }
     }
 

@@ -1,6 +1,5 @@
-package io.synap.server.transport.resp.limit;
+package io.synap.server.core.socket;
 
-import io.synap.server.core.socket.EventLoopTimeSlices;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;

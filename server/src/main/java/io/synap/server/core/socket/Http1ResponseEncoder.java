@@ -1,0 +1,157 @@
+package io.synap.server.core.socket;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.util.AsciiString;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces the response encoder of Vert.x on one HTTP/1 connection. Confined to its event loop.
+ *
+ * <p>Vert.x validates and hashes each header, and copies it to native memory in four parts. Here the headers that every response has
+ * bypass its map, and all are copied at once. A complete response is flushed through a {@link ReplyFlushQueue}.
+ */
+public final class Http1ResponseEncoder extends HttpResponseEncoder {
+    /** Vert.x removes the encoder by this name when a connection switches to another protocol. */
+    private static final String NAME = "httpEncoder";
+
+    /** What the encoders of one event loop share. Confined to it. */
+    public static final class Shared {
+        private final ReplyFlushQueue<Http1ResponseEncoder> flushes;
+        /** It grows to the longest head, which the limits of request headers bound. */
+        private byte[] head = new byte[1024];
+
+        public Shared(Executor eventLoop) {
+            this.flushes = new ReplyFlushQueue<>(eventLoop, Http1ResponseEncoder::flushQueued);
+        }
+    }
+
+    private final Shared shared;
+    private List<CharSequence> defaults = List.of();
+    private boolean answersHead;
+    private boolean wroteFullResponse;
+    /** Null unless a flush waits in the queue. */
+    private @Nullable ChannelHandlerContext queued;
+
+    private Http1ResponseEncoder(Shared shared) {
+        this.shared = shared;
+    }
+
+    /** Installs an encoder before the first response. */
+    public static Http1ResponseEncoder install(ChannelPipeline pipeline, Shared shared) {
+        Http1ResponseEncoder encoder = new Http1ResponseEncoder(shared);
+        pipeline.replace(NAME, NAME, encoder);
+        return encoder;
+    }
+
+    /** Begins the next request. The response to HEAD has no body, not even the last chunk. */
+    public void requested(boolean isHead) {
+        answersHead = isHead;
+    }
+
+    /**
+     * Sets the headers that the next response gets, unless it has one of the same name.
+     *
+     * @param namesAndValues alternating. They are not validated, so they must not contain unchecked input
+     */
+    public void defaults(List<CharSequence> namesAndValues) {
+        defaults = namesAndValues;
+    }
+
+    @Override
+    protected boolean isContentAlwaysEmpty(HttpResponse response) {
+        return answersHead || super.isContentAlwaysEmpty(response);
+    }
+
+    @Override
+    protected void encodeHeaders(HttpHeaders headers, ByteBuf target) {
+        int size = 0;
+        for (int i = 0; i < defaults.size(); i += 2) {
+            CharSequence name = defaults.get(i);
+            if (!headers.contains(name)) {
+                size = appendHeader(name, defaults.get(i + 1), size);
+            }
+        }
+        defaults = List.of();
+        for (Iterator<Map.Entry<CharSequence, CharSequence>> all = headers.iteratorCharSequence(); all.hasNext(); ) {
+            Map.Entry<CharSequence, CharSequence> header = all.next();
+            size = appendHeader(header.getKey(), header.getValue(), size);
+        }
+        target.writeBytes(shared.head, 0, size);
+    }
+
+    /** Returns the size after it. */
+    private int appendHeader(CharSequence name, CharSequence value, int size) {
+        int colon = size + name.length();
+        int end = colon + value.length() + 4;
+        if (end > shared.head.length) {
+            shared.head = Arrays.copyOf(shared.head, 2 * end);
+        }
+        byte[] head = shared.head;
+        copy(name, head, size);
+        head[colon] = ':';
+        head[colon + 1] = ' ';
+        copy(value, head, colon + 2);
+        head[end - 2] = '\r';
+        head[end - 1] = '\n';
+        return end;
+    }
+
+    private static void copy(CharSequence text, byte[] target, int at) {
+        if (text instanceof AsciiString ascii) {
+            System.arraycopy(ascii.array(), ascii.arrayOffset(), target, at, ascii.length());
+            return;
+        }
+        String string = text.toString();
+        for (int i = 0; i < string.length(); i++) {
+            target[at + i] = AsciiString.c2b(string.charAt(i));
+        }
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) throws Exception {
+        wroteFullResponse = message instanceof FullHttpResponse;
+        super.write(context, message, promise);
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext context) {
+        if (!wroteFullResponse || !context.channel().isWritable()) {
+            context.flush();
+        } else if (queued == null) {
+            queued = context;
+            shared.flushes.add(this, System.nanoTime());
+        }
+    }
+
+    /** Does the flush that waits in the queue, if there is one. */
+    public void flushQueued() {
+        ChannelHandlerContext context = queued;
+        if (context != null) {
+            queued = null;
+            context.flush();
+        }
+    }
+
+    @Override
+    public void close(ChannelHandlerContext context, ChannelPromise promise) {
+        flushQueued();
+        var _ = context.close(promise);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        flushQueued();
+    }
+}
