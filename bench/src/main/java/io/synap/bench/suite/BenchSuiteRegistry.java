@@ -76,6 +76,7 @@ import io.synap.bench.server.BaselineClusterLauncher;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.stall.StallBenchmark;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -314,7 +315,8 @@ public final class BenchSuiteRegistry {
         plan.besideRedis()
                 .add("growth", new KeyspaceGrowthBenchmark())
                 .add("restart", new RestartBenchmark())
-                .add("snapshot", new SnapshotLatencyBenchmark());
+                .add("snapshot", new SnapshotLatencyBenchmark())
+                .add("stalls", new StallBenchmark());
     }
 
     private static void collections(SuitePlan plan) {

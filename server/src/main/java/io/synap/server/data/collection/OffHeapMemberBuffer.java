@@ -11,6 +11,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * The byte strings that a command has collected, in order and outside the heap. Confined to its owner, which must close it. All instances
@@ -32,6 +33,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     private long table;
 
     private int slots;
+    private int usedSlots;
 
     /** Raises the limit of the process to twice this size of a result. */
     public static void allow(long resultBytes) {
@@ -63,8 +65,8 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
 
     /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
     public boolean addIfAbsent(long address, int length) {
-        if (size >= slots / 4 * 3) {
-            growTable();
+        if (usedSlots >= slots / 4 * 3) {
+            growTable(2L * slots);
         }
         int hash = (int) KeyHash.hash(address, length, SEED);
         long slot = slot(hash, address, length);
@@ -72,8 +74,21 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
             return false;
         }
         add(address, length);
+        usedSlots++;
         RawMemory.putLong(slot, (long) hash << Integer.SIZE | (end - length));
         return true;
+    }
+
+    /**
+     * Prepares {@link #addIfAbsent} for at least this many members, because a large table is rehashed in one step.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    public void expect(long members) {
+        long needed = Long.highestOneBit(members * 4 / 3) * 2;
+        if (needed > slots) {
+            growTable(needed);
+        }
     }
 
     /** Whether {@link #addIfAbsent} has added it. */
@@ -104,10 +119,10 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
     }
 
-    private void growTable() {
+    private void growTable(long wantedSlots) {
         long old = table;
         long oldBytes = (long) Long.BYTES * slots;
-        long bytes = Math.max(BYTES_MIN, 2 * oldBytes);
+        long bytes = Math.max(BYTES_MIN, Long.BYTES * wantedSlots);
         table = allocate(bytes);
         slots = (int) (bytes / Long.BYTES);
         for (long at = old; at < old + oldBytes; at += Long.BYTES) {
@@ -122,6 +137,19 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     /** The address of the first member; valid until the next one is added. */
     public long first() {
         return data + Integer.BYTES;
+    }
+
+    /** Returns the address of the next member with each call, which must exist. */
+    public LongSupplier iterator() {
+        return new LongSupplier() {
+            private long member;
+
+            @Override
+            public long getAsLong() {
+                member = member == 0 ? first() : next(member);
+                return member;
+            }
+        };
     }
 
     public static int length(long member) {
@@ -154,6 +182,19 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
     }
 
+    /** Counts optional memory until {@link #release}, unless more than half of the limit would be in use. */
+    static boolean tryReserve(long bytes) {
+        if (USED.addAndGet(bytes) <= BYTES_MAX.get() / 2) {
+            return true;
+        }
+        release(bytes);
+        return false;
+    }
+
+    static void release(long bytes) {
+        USED.addAndGet(-bytes);
+    }
+
     public static void free(long address, long bytes) {
         if (bytes > 0) {
             MallocAllocator.free(address);
@@ -170,6 +211,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         end = 0;
         size = 0;
         slots = 0;
+        usedSlots = 0;
     }
 
     /** Ends a reply with all members, and closes this. */
