@@ -14,7 +14,9 @@ import java.util.random.RandomGenerator;
 
 /** Creates segment files before they are needed. Thread-safe. */
 public final class WalSegmentPreallocator {
-    private static final long FILL_BYTES = 1 << 20;
+    /** Linux caches a file in folios of the size of its writes, and each later write and fsync examines all blocks of a folio. */
+    private static final long FILL_BYTES = 16 << 10;
+
     /** On a small disk, a segment uses at most this fraction, so that snapshots have space too. */
     private static final int PARTS_OF_DISK = 4;
 

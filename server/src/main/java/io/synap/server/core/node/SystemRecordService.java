@@ -59,7 +59,8 @@ public final class SystemRecordService implements AutoCloseable {
     private final AtomicInteger pending = new AtomicInteger();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
     private final Queue<String> changed = new ConcurrentLinkedQueue<>();
-    private volatile @Nullable Thread thread;
+    /** The thread of the executor while it waits for an fsync, so that other fsyncs do not wake it. */
+    private volatile @Nullable Thread awaitingSync;
 
     // Used only on the executor's thread.
     private @Nullable ShardAccessor access;
@@ -187,8 +188,7 @@ public final class SystemRecordService implements AutoCloseable {
         if (present == null) {
             present = node.newAccess();
             access = present;
-            thread = Thread.currentThread();
-            node.onSynced(position -> LockSupport.unpark(thread));
+            node.onSynced(_ -> LockSupport.unpark(awaitingSync));
         }
         return present;
     }
@@ -208,9 +208,14 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     private void awaitSync(long position) {
-        while (position > node.synced()) {
-            node.ensureServing();
-            LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
+        awaitingSync = Thread.currentThread();
+        try {
+            while (position > node.synced()) {
+                node.ensureServing();
+                LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
+            }
+        } finally {
+            awaitingSync = null;
         }
     }
 
