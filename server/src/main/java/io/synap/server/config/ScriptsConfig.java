@@ -19,4 +19,10 @@ public record ScriptsConfig(
                 value = "64mb",
                 range = "4mb..1gb",
                 about = "Maximum memory of a running script, and maximum size of its result.")
-        long memoryBytesMax) {}
+        long memoryBytesMax,
+
+        @Setting(
+                value = "true",
+                about = "Lets a script use any key, so that scripts run one at a time. With false they run in"
+                        + " parallel, and only on their declared keys and keys with the same hash tag.")
+        boolean undeclaredKeys) {}

@@ -101,6 +101,7 @@ final class RespWiring implements RespAdminOperations {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
         scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        scripts.allowUndeclaredKeys(limits.undeclaredKeys());
         LeaderTracker leadership = node.leadership();
         if (leadership != null) {
             SwitchMasterPublisher.start(leadership, pubSub, sentinelName);

@@ -100,6 +100,7 @@ final class NonDefaultSettings {
         others.put("scripts.time_millis_max", "500");
         others.put("scripts.loop_time_millis_max", "100");
         others.put("scripts.memory_bytes_max", "8mb");
+        others.put("scripts.undeclared_keys", "false");
         others.put("pubsub.subscriptions_max", "1000");
         others.put("pubsub.channel_bytes_max", "100");
         others.put("pubsub.message_bytes_max", "2mb");

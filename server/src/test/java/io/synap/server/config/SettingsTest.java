@@ -55,7 +55,7 @@ class SettingsTest {
                         new LimitsConfig(
                                 32 << 20, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000,
                                 1000, 1000),
-                        new ScriptsConfig(30_000, 2000, 64 << 20),
+                        new ScriptsConfig(30_000, 2000, 64 << 20, true),
                         new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
                         new MetricsConfig(true, "synap_", Map.of(), true, 100),
                         new PerformanceConfig(

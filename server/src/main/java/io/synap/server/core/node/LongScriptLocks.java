@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The shard locks of the one long-running script, and their waiters. Thread-safe. In a set of shards, bit i is shard i.
+ * The shard locks of the long-running scripts, and their waiters. Thread-safe. In a set of shards, bit i is shard i.
  */
 public final class LongScriptLocks {
     private static final long BUSY_MILLIS_DEFAULT = 5000;
@@ -21,6 +21,9 @@ public final class LongScriptLocks {
 
     /** Whether a transaction is paused, which need not hold a shard. Written under the lock of this. */
     private volatile boolean isPaused;
+
+    /** The number of paused transactions. Guarded by this. */
+    private int paused;
 
     private volatile long pausedSinceNanos;
 
@@ -45,7 +48,7 @@ public final class LongScriptLocks {
     }
 
     /** @throws ShardBusyException if a transaction is paused */
-    void ensureNonePaused() {
+    public void ensureNonePaused() {
         if (isPaused) {
             throw busy();
         }
@@ -55,21 +58,23 @@ public final class LongScriptLocks {
         return new ShardBusyException(this, busyNanos - (isPaused ? System.nanoTime() - pausedSinceNanos : -1));
     }
 
-    synchronized void hold(long held) {
+    /** @param isFirstPause whether the transaction was not paused before */
+    synchronized void hold(long held, boolean isFirstPause) {
         if (!isPaused) {
             pausedSinceNanos = System.nanoTime();
         }
+        paused += isFirstPause ? 1 : 0;
         isPaused = true;
-        shards = held;
+        shards |= held;
     }
 
     /** @param unlock releases the locks */
-    void release(Runnable unlock) {
+    void release(long held, Runnable unlock) {
         List<Runnable> woken;
         synchronized (this) {
-            shards = 0;
+            shards &= ~held;
             unlock.run();
-            isPaused = false;
+            isPaused = --paused > 0;
             woken = List.copyOf(waiters);
             waiters.clear();
         }

@@ -583,7 +583,7 @@ public final class ShardAccessor {
     }
 
     /**
-     * Takes an expanding transaction from this accessor, between two of its commands. Its shards are held for long from
+     * Takes the transaction of a script from this accessor, between two of its commands. Its shards are held for long from
      * then on: commands that need them get {@link ShardBusyException}. The accessor of any thread can {@link #resume}
      * it, and one has to commit it.
      */

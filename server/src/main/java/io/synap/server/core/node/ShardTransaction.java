@@ -19,6 +19,9 @@ import java.util.function.LongConsumer;
  * Confined to one thread at a time; reused.
  */
 public final class ShardTransaction {
+    /** The set of all shards. */
+    public static final long ANY_SHARD = -1;
+
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
 
@@ -105,6 +108,11 @@ public final class ShardTransaction {
      */
     public void afterCommit(LongConsumer action) {
         actions.add(action);
+    }
+
+    /** Refuses the use of any other shard until the next call or the end; bit i is shard i. For a script's declared keys. */
+    public void restrictTo(long shards) {
+        locks.allowed = shards;
     }
 
     /** The number of operations that the transaction has applied. */

@@ -1,6 +1,8 @@
 package io.synap.server.core.node;
 
 import io.synap.engine.ShardLock;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 
 /**
  * The locks that a transaction holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
@@ -11,6 +13,9 @@ import io.synap.engine.ShardLock;
 final class ShardTransactionLocks {
     private final DataNode node;
     private final ShardLock token;
+    /** See {@link ShardTransaction#restrictTo}. */
+    long allowed = ShardTransaction.ANY_SHARD;
+
     private long held;
     private int kind = ShardLock.BRIEF;
 
@@ -55,8 +60,14 @@ final class ShardTransactionLocks {
      * Takes further locks.
      *
      * @throws ShardBusyException if waiting for one could take long or never end
+     * @throws SynapException if one is not {@link #allowed}, even if it is held
      */
     void takeMore(long shards) {
+        if ((shards & ~allowed) != 0) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "Script attempted to access a key that it has not declared (scripts.undeclared_keys)");
+        }
         if ((shards & ~held) == 0) {
             return;
         }
@@ -93,7 +104,7 @@ final class ShardTransactionLocks {
         for (long rest = held; rest != 0; rest &= rest - 1) {
             lock(Long.numberOfTrailingZeros(rest)).pause();
         }
-        node.longScriptLocks().hold(held);
+        node.longScriptLocks().hold(held, before != ShardLock.LONG);
         if (before == ShardLock.EXPANDING) {
             token.unlock();
         }
@@ -107,7 +118,7 @@ final class ShardTransactionLocks {
 
     void release() {
         if (kind == ShardLock.LONG) {
-            node.longScriptLocks().release(this::unlock);
+            node.longScriptLocks().release(held, this::unlock);
         } else {
             unlock();
         }
@@ -121,6 +132,7 @@ final class ShardTransactionLocks {
             token.unlock();
         }
         held = 0;
+        allowed = ShardTransaction.ANY_SHARD;
         kind = ShardLock.BRIEF;
     }
 

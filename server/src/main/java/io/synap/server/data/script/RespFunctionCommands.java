@@ -261,7 +261,7 @@ final class RespFunctionCommands {
 
     private void stats(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        LongRunningScript running = scripts.job(true);
+        LongRunningScript running = scripts.jobs(true).stream().findFirst().orElse(null);
         reply.map(2);
         reply.bulk("running_script");
         if (running == null) {

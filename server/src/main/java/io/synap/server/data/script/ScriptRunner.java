@@ -3,6 +3,8 @@ package io.synap.server.data.script;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.transport.resp.CrossSlotCheck;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandEntry;
@@ -96,8 +98,7 @@ final class ScriptRunner {
                 script, function, call.arguments(), keys, call.reply().isResp3(), random.nextLong());
         ShardAccessor access = call.access();
         boolean mayYield = !access.isInTransaction();
-        // It throws while another script is suspended.
-        access.begin(shards, true);
+        beginTransaction(call, shards);
         LuaInterpreter running = interpreter();
         try {
             if (calls == null) {
@@ -114,10 +115,30 @@ final class ScriptRunner {
         } finally {
             call.loop().atomic().endScript();
             if (!running.isSuspended()) {
+                access.transaction().restrictTo(ShardTransaction.ANY_SHARD);
                 access.commit();
             }
         }
         reply(call.reply(), running.result());
+    }
+
+    /**
+     * A script that may use any key runs alone: two that have written and wait for each other's shard could not be rolled back.
+     *
+     * @throws ShardBusyException while another script is suspended
+     */
+    private void beginTransaction(RespCommandContext call, long declaredShards) {
+        ShardAccessor access = call.access();
+        if (scripts.allowsUndeclaredKeys()) {
+            access.begin(declaredShards, true);
+            return;
+        }
+        // An enclosing transaction has checked this, and may have written since.
+        if (!access.isInTransaction()) {
+            call.loop().node().longScriptLocks().ensureNonePaused();
+        }
+        access.begin(declaredShards);
+        access.transaction().restrictTo(declaredShards);
     }
 
     private static void checkFlags(RespCommandContext call, Set<ScriptFlag> flags, boolean isReadCommand) {

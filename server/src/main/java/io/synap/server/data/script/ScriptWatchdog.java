@@ -46,8 +46,13 @@ final class ScriptWatchdog {
         return TAKEN.length();
     }
 
+    /** Event loops write their slots for each script, so consecutive slots are in different cache lines. The factor is odd: a bijection. */
+    private static int index(int slot) {
+        return (slot + 1) * 33 % INTERPRETERS_MAX;
+    }
+
     static void begin(int slot, LuaInterpreter interpreter) {
-        RUNNING.set(slot, interpreter);
+        RUNNING.set(index(slot), interpreter);
         if (!isWanted) {
             isWanted = true;
             if (isAsleep) {
@@ -57,11 +62,11 @@ final class ScriptWatchdog {
     }
 
     static void end(int slot) {
-        RUNNING.setRelease(slot, null);
+        RUNNING.setRelease(index(slot), null);
     }
 
     static LuaInterpreter running(int slot) {
-        return Objects.requireNonNull(RUNNING.getPlain(slot));
+        return Objects.requireNonNull(RUNNING.getPlain(index(slot)));
     }
 
     private static void watch() {
@@ -70,7 +75,7 @@ final class ScriptWatchdog {
             boolean isBusy = isWanted;
             isWanted = false;
             for (int slot = slots() - 1; slot >= 0; slot--) {
-                LuaInterpreter each = RUNNING.get(slot);
+                LuaInterpreter each = RUNNING.get(index(slot));
                 isBusy |= each != null && each.control().watch(System.nanoTime());
             }
             isAsleep = !isBusy;

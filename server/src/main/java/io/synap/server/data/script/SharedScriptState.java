@@ -4,21 +4,26 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.transport.resp.RespCommandContext;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/** The script state of all event loops: the cache, the libraries, and the long script. Thread-safe. */
+/** The script state of all event loops: the cache, the libraries, and the long scripts. Thread-safe. */
 public final class SharedScriptState {
 
     private final ScriptCache cache = new ScriptCache();
     private final FunctionLibraryStore libraries;
 
-    /** There is at most one, because no script starts while the shard transaction of another is paused. */
-    private @Nullable LongRunningScript job;
+    /**
+     * At most one for each event loop, because no script starts while the shard transaction of another is paused. There are several only
+     * if scripts run in parallel.
+     */
+    private final List<LongRunningScript> jobs = new ArrayList<>();
 
     private boolean isStopped;
     private volatile ScriptLimits limits = ScriptLimits.DEFAULTS;
+    private volatile boolean allowsUndeclaredKeys = true;
 
     public SharedScriptState(DataNode node) {
         libraries = new FunctionLibraryStore(node.records());
@@ -41,36 +46,49 @@ public final class SharedScriptState {
         limits = changed;
     }
 
+    boolean allowsUndeclaredKeys() {
+        return allowsUndeclaredKeys;
+    }
+
+    /** See {@code scripts.undeclared_keys}. It must not change while a script runs. */
+    public void allowUndeclaredKeys(boolean allowed) {
+        allowsUndeclaredKeys = allowed;
+    }
+
     /** Starts a job; false if the server stops. */
     synchronized boolean start(Supplier<LongRunningScript> create) {
         if (isStopped) {
             return false;
         }
         LongRunningScript started = create.get();
-        job = started;
+        jobs.add(started);
         var _ = started.ended().thenRun(() -> remove(started));
         started.schedule();
         return true;
     }
 
     private synchronized void remove(LongRunningScript ended) {
-        if (ended.equals(job)) {
-            job = null;
-        }
+        jobs.remove(ended);
     }
 
-    /** The long function or the long script; null if there is none. */
-    synchronized @Nullable LongRunningScript job(boolean isFunction) {
-        return job != null && job.function().isEmpty() != isFunction ? job : null;
+    /** The long functions or the long scripts. */
+    synchronized List<LongRunningScript> jobs(boolean functions) {
+        return jobs.stream()
+                .filter(job -> job.function().isEmpty() != functions)
+                .toList();
     }
 
     /** SCRIPT KILL and FUNCTION KILL. */
     synchronized void kill(RespCommandContext call, boolean functions) {
         call.allowed().rights().requireAll(PermissionDomain.KV, Permission.WRITE);
-        LongRunningScript running = job(functions);
-        if (running == null) {
+        List<LongRunningScript> running = jobs(functions);
+        boolean isAnyStopped = false;
+        for (LongRunningScript job : running) {
+            isAnyStopped |= job.control().stopUnlessWritten(ScriptStopReason.KILL);
+        }
+        if (running.isEmpty()) {
             call.reply().error("NOTBUSY No scripts in execution right now.");
-        } else if (running.control().stopUnlessWritten(ScriptStopReason.KILL)) {
+        } else if (isAnyStopped) {
             call.reply().ok();
         } else {
             call.reply()
@@ -80,13 +98,13 @@ public final class SharedScriptState {
         }
     }
 
-    /** Stops the job unless it has written; completes when its writes are in the log and its shards are free. */
+    /** Stops the jobs that have not written; completes when all writes are in the log and all shards are free. */
     public synchronized CompletableFuture<Void> stop() {
         isStopped = true;
-        if (job == null) {
-            return CompletableFuture.completedFuture(null);
+        for (LongRunningScript job : jobs) {
+            var _ = job.control().stopUnlessWritten(ScriptStopReason.SHUTDOWN);
         }
-        var _ = job.control().stopUnlessWritten(ScriptStopReason.SHUTDOWN);
-        return job.ended();
+        return CompletableFuture.allOf(
+                jobs.stream().map(LongRunningScript::ended).toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -160,7 +160,11 @@ public final class RespTestServer implements AutoCloseable {
 
     /** With one event loop, so that a published message has arrived when the publisher has its reply. */
     public static RespTestServer onOneLoop() {
-        return start(settings -> defaultSettings(settings.host(), 0, 1, VALUE_BYTES_MAX));
+        return onLoops(1);
+    }
+
+    public static RespTestServer onLoops(int count) {
+        return start(settings -> defaultSettings(settings.host(), 0, count, VALUE_BYTES_MAX));
     }
 
     /** With one event loop, where requests wait above this size of unread replies. */
