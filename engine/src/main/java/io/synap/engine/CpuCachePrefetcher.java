@@ -3,6 +3,7 @@ package io.synap.engine;
 import io.synap.engine.kv.HashTableSegment;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.MappedChunkSet;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
@@ -12,8 +13,10 @@ import io.synap.protocol.memory.RawMemory;
  *
  * <p>A lookup waits for memory two or three times: for the slot, for the entry, for the end of the value. This takes
  * most of an operation's time. The reads of different keys do not depend on each other, so several keys are loaded at
- * the same time. It changes nothing and guarantees nothing: a shard whose lock is taken is skipped, and if a key
- * changes meanwhile, the read was only useless.
+ * the same time. It changes nothing and guarantees nothing.
+ *
+ * <p>It takes no lock, because it would hold up to half of the shards at once. So all that it reads can be outdated, or freed and reused.
+ * It follows an address only if {@link MappedChunkSet} contains it, and stays within the page of that address.
  *
  * <p>Source of the idea: Chen, Ailamaki, Gibbons, Mowry, "Improving hash join performance through
  * prefetching", 2004 (group prefetching).
@@ -28,6 +31,8 @@ public final class CpuCachePrefetcher {
     private static final int ENTRY_LINES_MAX = 6;
 
     private final StorageEngine engine;
+    private final MappedChunkSet mapped;
+    private final int stripe;
     private final int[] shards = new int[KEYS_MAX];
     private final long[] hashes = new long[KEYS_MAX];
     private final long[] segments = new long[KEYS_MAX];
@@ -39,6 +44,8 @@ public final class CpuCachePrefetcher {
 
     public CpuCachePrefetcher(StorageEngine engine) {
         this.engine = engine;
+        this.mapped = engine.pool.mapped();
+        this.stripe = mapped.newStripe();
     }
 
     /** Adds a key unless it is the same as the last; at most {@link #KEYS_MAX} before the next {@link #load}. */
@@ -61,44 +68,28 @@ public final class CpuCachePrefetcher {
 
     /** Loads the memory of the added keys, and removes them. */
     public void load(int database) {
-        long locked = tryLock();
+        mapped.enter(stripe);
         try {
-            findSlots(locked, database);
+            findSlots(database);
             read(0, count);
             int entryLines = findEntries();
             read(0, entryLines);
             read(entryLines, findValues(entryLines));
         } finally {
-            unlock(locked);
+            mapped.exit(stripe);
             count = 0;
         }
     }
 
-    private long tryLock() {
-        long locked = 0;
-        for (int i = 0; i < count; i++) {
-            long bit = 1L << shards[i];
-            if ((locked & bit) == 0 && engine.shard(shards[i]).locking().tryLock()) {
-                locked |= bit;
-            }
-        }
-        return locked;
-    }
-
-    private void unlock(long locked) {
-        for (long rest = locked; rest != 0; rest &= rest - 1) {
-            engine.shard(Long.numberOfTrailingZeros(rest)).unlock();
-        }
-    }
-
-    /** Finds the segments of the keys, and the slots where their searches start. Drops the keys of shards that are not locked. */
-    private void findSlots(long locked, int database) {
+    /** Finds the segments of the keys, and the slots where their searches start. Drops the keys that have none. */
+    private void findSlots(int database) {
         int kept = 0;
         for (int i = 0; i < count; i++) {
             ShardDatabase present = engine.shard(shards[i]).databases().find(database);
-            if ((locked & (1L << shards[i])) != 0 && present != null) {
+            long segment = present == null ? 0 : present.keys.table.segmentRacy(hashes[i]);
+            if (mapped.contains(segment)) {
                 hashes[kept] = hashes[i];
-                segments[kept] = present.keys.table.segment(hashes[i]);
+                segments[kept] = segment;
                 lines[kept] = HashTableSegment.homeAddress(segments[kept], hashes[i]);
                 kept++;
             }
@@ -111,7 +102,7 @@ public final class CpuCachePrefetcher {
         int found = 0;
         for (int i = 0; i < count; i++) {
             long entry = HashTableSegment.findTag(segments[i], hashes[i]);
-            if (entry != 0) {
+            if (mapped.contains(entry)) {
                 lines[found++] = entry;
                 // The memory after the entry's page may not be mapped.
                 lines[found++] = Math.min(entry + LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1));
@@ -127,7 +118,7 @@ public final class CpuCachePrefetcher {
             long entry = lines[i];
             long end = KeyValueEntry.isLarge(entry) ? 0 : KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry);
             long first = entry & -LINE_BYTES;
-            end = Math.min(end, first + ENTRY_LINES_MAX * LINE_BYTES);
+            end = Math.min(end, Math.min(first + ENTRY_LINES_MAX * LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1)));
             for (long at = first + 2 * LINE_BYTES; at < end; at += LINE_BYTES) {
                 lines[found++] = at;
             }

@@ -19,7 +19,7 @@ import java.util.Map;
  * uses a {@link Shard} directly must take the lock itself.
  */
 public final class StorageEngine implements StateMachine, AutoCloseable {
-    private final PagePool pool = new PagePool();
+    final PagePool pool = new PagePool();
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
     private final long imageSavedBytesMax;
     private final Shard absent;

@@ -2,15 +2,21 @@ package io.synap.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.kv.HashTableSegment;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,7 +26,7 @@ class CpuCachePrefetcherTest {
     private static final int KEYS = 20_000;
 
     @Test
-    void lookaheadChangesNothingAndReleasesAllLocks() {
+    void lookaheadChangesNothingAndKeepsNoLock() {
         try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20))) {
             SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
             for (int i = 0; i < KEYS; i++) {
@@ -52,6 +58,67 @@ class CpuCachePrefetcherTest {
             assertThat(taken.locking().tryLock()).isFalse();
             taken.unlock();
             assertThat(freeLocks(store)).isEqualTo(HashSlots.SHARDS);
+        }
+    }
+
+    /** A read of unmapped memory ends the JVM. */
+    @Test
+    void lookaheadSurvivesGrowthReuseAndUnmappingByAnotherThread() throws Exception {
+        try (EngineFixture store = new EngineFixture();
+                ExecutorService readers = Executors.newFixedThreadPool(2)) {
+            SplittableRandom random = RandomTestSeed.random("CpuCachePrefetcherTest");
+            AtomicBoolean done = new AtomicBoolean();
+            List<Future<?>> running = List.of(
+                    lookUntil(done, readers, store, random.split()), lookUntil(done, readers, store, random.split()));
+            try {
+                for (int round = 0; round < 12; round++) {
+                    for (int i = 0; i < KEYS; i++) {
+                        store.set("key:" + i, "v".repeat(random.nextInt(3000)));
+                    }
+                    long reserved = store.engine.pool.reservedBytes();
+                    for (int i = 0; i < HashSlots.SHARDS; i++) {
+                        store.engine.shard(i).reset();
+                    }
+                    assertThat(store.engine.pool.reservedBytes()).isLessThan(reserved);
+                }
+            } finally {
+                done.set(true);
+            }
+            for (Future<?> reader : running) {
+                reader.get();
+            }
+        }
+    }
+
+    private static Future<?> lookUntil(
+            AtomicBoolean done, ExecutorService threads, EngineFixture store, SplittableRandom random) {
+        CpuCachePrefetcher ahead = new CpuCachePrefetcher(store.engine);
+        return threads.submit(() -> {
+            while (!done.get()) {
+                look(
+                        ahead,
+                        random.ints(CpuCachePrefetcher.KEYS_MAX, 0, KEYS)
+                                .mapToObj(i -> "key:" + i)
+                                .toList());
+            }
+        });
+    }
+
+    /** A freed segment can contain anything, for example a client's value. */
+    @Test
+    void lookaheadFollowsNoAddressOutsideThePool() {
+        try (EngineFixture store = new EngineFixture(new EngineOptions(42, LruLfuMode.LRU, 1 << 20));
+                Arena arena = Arena.ofConfined()) {
+            store.set("a", "1");
+            long hash = KeyHash.hash(arena.allocateFrom("a").address(), 1, store.engine.hashSeed);
+            long home =
+                    HashTableSegment.homeAddress(store.shardOf("a").keys.table.segment(hash), hash);
+            long slot = RawMemory.getLong(home);
+            // The same tag, with an address in the first page, which is never mapped.
+            RawMemory.putLong(home, slot - (HashTableSegment.entry(slot) >>> 4) + 1);
+            look(new CpuCachePrefetcher(store.engine), List.of("a"));
+            RawMemory.putLong(home, slot);
+            assertThat(store.get("a")).isEqualTo("1");
         }
     }
 

@@ -132,11 +132,11 @@ public final class HashTableSegment {
         return address(segment, home(tag(hash)));
     }
 
-    /** The first entry whose slot matches the bits of a hash, or 0; it is usually the right one. */
+    /** The first entry whose slot matches the bits of a hash, or 0; it is usually the right one. It ends whatever the memory contains. */
     public static long findTag(long segment, long hash) {
         long tag = tag(hash);
         int at = home(tag);
-        while (true) {
+        for (int probes = 0; probes < SLOTS; probes++) {
             long slot = slot(segment, at);
             if (slot == 0) {
                 return 0;
@@ -146,6 +146,7 @@ public final class HashTableSegment {
             }
             at = next(at);
         }
+        return 0;
     }
 
     static long findVersion(long segment, long hash, long version) {

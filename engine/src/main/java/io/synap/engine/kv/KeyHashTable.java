@@ -54,6 +54,12 @@ public final class KeyHashTable {
         return directory[(int) (hash >>> 1 >>> (63 - depth))];
     }
 
+    /** As {@link #segment}, without the shard's lock: the result can be 0 or a freed segment. */
+    public long segmentRacy(long hash) {
+        long[] seen = directory;
+        return seen[(int) (hash >>> 1 >>> (63 - Integer.numberOfTrailingZeros(seen.length)))];
+    }
+
     /** The address of the slot for a key, or 0. It is valid until the next change. */
     public long slotOf(long hash, long key, int keyLength) {
         return HashTableSegment.find(segment(hash), hash, key, keyLength);

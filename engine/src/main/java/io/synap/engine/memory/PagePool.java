@@ -41,6 +41,10 @@ public final class PagePool implements AutoCloseable {
         return reservedBytes;
     }
 
+    public MappedChunkSet mapped() {
+        return chunks.mapped;
+    }
+
     public long retainedBytes() {
         return leftBytes.get();
     }

@@ -7,6 +7,8 @@ import java.util.Arrays;
  * allocate an object for every lookup.
  */
 final class PagePoolChunkIndex {
+    final MappedChunkSet mapped = new MappedChunkSet();
+
     private long[] bases = new long[16];
     private PagePoolChunk[] chunks = new PagePoolChunk[16];
     private int size;
@@ -35,9 +37,12 @@ final class PagePoolChunkIndex {
         bases[at] = chunk.base;
         chunks[at] = chunk;
         size++;
+        mapped.add(chunk.base);
     }
 
+    /** Returns when the chunk may be unmapped. */
     void remove(PagePoolChunk chunk) {
+        mapped.remove(chunk.base);
         int at = Arrays.binarySearch(bases, 0, size, chunk.base);
         size--;
         System.arraycopy(bases, at + 1, bases, at, size - at);
@@ -46,6 +51,7 @@ final class PagePoolChunkIndex {
 
     void unmapAll() {
         for (int i = 0; i < size; i++) {
+            mapped.remove(bases[i]);
             MmapSyscalls.unmap(bases[i], PagePoolChunk.BYTES);
         }
         size = 0;
