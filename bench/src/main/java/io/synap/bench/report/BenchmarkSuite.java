@@ -218,6 +218,8 @@ public enum BenchmarkSuite {
         - **nodes**: a single server, and then one, two and three shard groups of three members, on this machine and without
           clients. The figures are means of all nodes. CPU leaves out the JIT compilers. Connections and traffic are from
           `ss`, without the headers of TCP. Then the first leader gets 1,000 messages for a channel without subscribers.
+        - **loops**: one server with `everysec` gets requests for 500,000 keys, in rounds on one event loop and on all. Pipelines of 2,048
+          are encoded in advance. On two cores the generator and the log writer preempt the loops, so compare CPU time.
         """),
     SOAK("Soak run", """
         - [The soak run](soak.md) describes the load, the kills and the checks.

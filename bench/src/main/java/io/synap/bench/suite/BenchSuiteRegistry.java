@@ -37,6 +37,7 @@ import io.synap.bench.row.ClusterGrowthBenchmark;
 import io.synap.bench.row.ClusterKvBenchmark;
 import io.synap.bench.row.ClusterQuotaBenchmark;
 import io.synap.bench.row.CollectionsBenchmark;
+import io.synap.bench.row.EventLoopScalingBenchmark;
 import io.synap.bench.row.FailoverBenchmark;
 import io.synap.bench.row.FanoutBenchmark;
 import io.synap.bench.row.FeatureOverheadBenchmark;
@@ -409,7 +410,9 @@ public final class BenchSuiteRegistry {
     }
 
     private static void scaling(SuitePlan plan) {
-        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+        plan.add("server", new MemorySizingBenchmark())
+                .add("nodes", new IdleClusterBenchmark())
+                .add("loops", new EventLoopScalingBenchmark());
     }
 
     private static void replica(SuitePlan plan) {

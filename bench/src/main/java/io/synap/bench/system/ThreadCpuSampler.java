@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,9 @@ public final class ThreadCpuSampler {
 
     private final List<Path> processes;
     private final Map<Path, Long> seen = new HashMap<>();
+    /** The CPU time of each thread between the last two readings, by the thread's name. */
+    private final Map<String, List<Long>> lastInterval = new HashMap<>();
+
     private long work;
     private long compiling;
 
@@ -29,6 +33,7 @@ public final class ThreadCpuSampler {
 
     /** A thread that has ended counts with its time at the last reading. */
     public Reading read() throws IOException {
+        lastInterval.clear();
         for (Path process : processes) {
             try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
                 for (Path thread : threads) {
@@ -42,6 +47,11 @@ public final class ThreadCpuSampler {
         return new Reading(work, compiling);
     }
 
+    /** The CPU time between the last two readings of each thread with this name that has run. */
+    public List<Long> lastIntervalNanos(String name) {
+        return List.copyOf(lastInterval.getOrDefault(name, List.of()));
+    }
+
     private void add(Path thread) {
         try {
             String statistics = Files.readString(thread.resolve("schedstat"));
@@ -50,6 +60,9 @@ public final class ThreadCpuSampler {
             if (more > 0) {
                 // The kernel keeps 15 bytes of "C2 CompilerThread0".
                 String name = Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1);
+                lastInterval
+                        .computeIfAbsent(name.strip(), _ -> new ArrayList<>())
+                        .add(more);
                 if (name.contains(" CompilerThre")) {
                     compiling += more;
                 } else {

@@ -1,0 +1,128 @@
+package io.synap.bench.row;
+
+import io.synap.bench.harness.BenchmarkEnvironment;
+import io.synap.bench.harness.BenchmarkScenario;
+import io.synap.bench.load.ClosedLoopGenerator;
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.LoopbackSockets;
+import io.synap.bench.load.PreEncodedPipelineLoad;
+import io.synap.bench.server.BenchPersistenceMode;
+import io.synap.bench.server.BenchServer;
+import io.synap.bench.system.MeasurementException;
+import io.synap.bench.system.ThreadCpuSampler;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * One event loop against several in the same server, so that both run the same compiled code. Confined to the measuring thread.
+ */
+public final class EventLoopScalingBenchmark implements BenchmarkScenario {
+    private static final int KEYS = 500_000;
+    /** While the generator reads the replies of one connection, the loop serves the other. */
+    private static final int CONNECTIONS_PER_LOOP = 2;
+
+    private static final Duration WARM_UP = Duration.ofSeconds(2);
+    private static final Duration SLICE = Duration.ofMillis(400);
+    private static final String VALUE = "v".repeat(LoadRequestEncoder.VALUE_BYTES);
+    private static final String SCRIPT = "return redis.call('INCR', KEYS[1])";
+    // The kernel keeps 15 bytes of a thread's name.
+    private static final String LOOP_THREAD = "vert.x-eventloo";
+    private static final String LOG_THREAD = "synap-log";
+
+    private final int loops = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+
+    private record Work(String id, String title, PreEncodedPipelineLoad load) {
+        Work(String id, String title, Function<String, String[]> command) {
+            this(id, title, new PreEncodedPipelineLoad(KEYS, command));
+        }
+    }
+
+    @Override
+    public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
+        env.assumeStartable();
+        Work eval = new Work("eval", "EVAL", key -> new String[] {"EVAL", SCRIPT, "1", "n" + key});
+        measure(
+                env,
+                true,
+                List.of(
+                        new Work("get", "GET", key -> new String[] {"GET", key}),
+                        new Work("set", "SET", key -> new String[] {"SET", key, VALUE}),
+                        new Work("incr", "INCR", key -> new String[] {"INCR", "n" + key}),
+                        eval));
+        measure(env, false, List.of(new Work("declared", "EVAL, declared keys only", eval.load())));
+    }
+
+    private void measure(BenchmarkEnvironment env, boolean undeclaredKeys, List<Work> works)
+            throws IOException, InterruptedException {
+        List<String> settings = new ArrayList<>(List.of(
+                "server.event_loops=" + loops,
+                // A snapshot would take a core.
+                "persistence.snapshot.log_bytes=64gb"));
+        if (!undeclaredKeys) {
+            settings.add("scripts.undeclared_keys=false");
+        }
+        BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC, settings.toArray(String[]::new));
+        ClosedLoopGenerator.load(server.port(), 0, KEYS, 2);
+        List<SocketChannel> all = new ArrayList<>();
+        try {
+            // The server assigns connections to its loops in turn.
+            List<SocketChannel> ofOneLoop = new ArrayList<>();
+            for (int i = 0; i < loops * CONNECTIONS_PER_LOOP; i++) {
+                all.add(LoopbackSockets.channel(server.port()));
+                if (i % loops == 0) {
+                    ofOneLoop.add(all.getLast());
+                }
+            }
+            for (Work work : works) {
+                var _ = work.load().run(ofOneLoop, WARM_UP);
+                var _ = work.load().run(all, SLICE);
+            }
+            for (int round = 0; round < env.rounds(); round++) {
+                for (Work work : works) {
+                    for (List<SocketChannel> connections :
+                            env.turns(round, List.of(ofOneLoop, all), _ -> server.name())) {
+                        slice(env, server, work, connections);
+                    }
+                }
+            }
+        } finally {
+            for (SocketChannel connection : all) {
+                connection.close();
+            }
+        }
+        env.stopAll();
+    }
+
+    private static void slice(BenchmarkEnvironment env, BenchServer server, Work work, List<SocketChannel> connections)
+            throws IOException, InterruptedException {
+        int busy = connections.size() / CONNECTIONS_PER_LOOP;
+        ThreadCpuSampler threads = new ThreadCpuSampler(List.of(Path.of("/proc/" + server.pid())));
+        var _ = threads.read();
+        long began = System.nanoTime();
+        double operations = work.load().run(connections, SLICE);
+        long nanos = System.nanoTime() - began;
+        var _ = threads.read();
+        List<Long> ofLoops = threads.lastIntervalNanos(LOOP_THREAD);
+        long loopNanos = ofLoops.stream().mapToLong(each -> each).sum();
+        if (ofLoops.stream().filter(each -> each > loopNanos / (4L * busy)).count() != busy) {
+            throw new MeasurementException("the load has not reached " + busy + " event loops: " + ofLoops);
+        }
+        String id = "scaling.loops." + work.id() + "." + busy;
+        String title = work.title() + ", " + busy + (busy == 1 ? " loop" : " loops");
+        env.own(id + ".throughput", title, "op/s").unguarded().add(operations * 1e9 / nanos);
+        env.own(id + ".cpu", title + ", event loops", "ns CPU/op").unguarded().add(loopNanos / operations);
+        if (!work.id().equals("get")) {
+            long logNanos = threads.lastIntervalNanos(LOG_THREAD).stream()
+                    .mapToLong(each -> each)
+                    .sum();
+            env.own(id + ".log", title + ", log writer", "ns CPU/op")
+                    .unguarded()
+                    .add(logNanos / operations);
+        }
+    }
+}
