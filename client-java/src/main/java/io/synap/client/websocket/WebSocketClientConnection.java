@@ -37,6 +37,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         default boolean hasAlternative() {
             return false;
         }
+
+        /** Whether the next connection logs in, possibly with another token. */
+        default boolean hasCredentials() {
+            return false;
+        }
     }
 
     private static final System.Logger LOG = System.getLogger(WebSocketClientConnection.class.getName());
@@ -50,6 +55,8 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     private final WebSocketFrameOutput output;
     private final Socket socket;
     private boolean refusesWrites;
+    private boolean isLoggedOut;
+    private volatile boolean dispatching;
 
     private volatile long heardNanos = System.nanoTime();
     /**
@@ -98,15 +105,21 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void message(byte[] bytes, int from, int to) throws ProtocolException {
+        dispatching = true;
         try {
             Frames.read(bytes, from, to, this);
         } catch (BadFrameException wrong) {
             ProtocolException broken = new ProtocolException(String.valueOf(wrong.getMessage()));
             broken.initCause(wrong);
             throw broken;
+        } finally {
+            dispatching = false;
         }
         if (refusesWrites) {
             throw new ProtocolException("it is a replica and takes no writes, so the next endpoint is tried");
+        }
+        if (isLoggedOut) {
+            throw new ProtocolException("the login has ended");
         }
     }
 
@@ -135,6 +148,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         }
     }
 
+    /** Whether the reading thread is passing on answers, whose calls are no longer in flight. */
+    boolean isDispatching() {
+        return dispatching;
+    }
+
     /** Whether it ended because the server takes no writes. Confined to the reading thread. */
     boolean refusesWrites() {
         return refusesWrites;
@@ -142,6 +160,12 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void failure(long id, SynapClientException reason) {
+        // The server refuses calls from the moment when a token expires, and closes the connection only later.
+        if (reason.is(ErrorCode.UNAUTHENTICATED) && owner.hasCredentials()) {
+            isLoggedOut = true;
+            inFlight.markRefused(id);
+            return;
+        }
         if ((reason.is(ErrorCode.READ_ONLY) || reason.is(ErrorCode.NO_LEADER)) && owner.hasAlternative()) {
             refusesWrites = true;
             if (inFlight.isRepeatable(id)) {
@@ -164,7 +188,11 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     /** Whether only the repeated call was refused, so the first attempt may have been executed. */
     private static boolean isOpen(OutboundClientCall flight, SynapClientException reason) {
-        return flight.repeated && flight.isNumbered() && reason.kind() == ErrorCode.Kind.UNAVAILABLE;
+        return flight.repeated
+                && flight.isNumbered()
+                && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
+                        || reason.is(ErrorCode.NO_PERMISSION)
+                        || reason.is(ErrorCode.UNAUTHENTICATED));
     }
 
     private static SynapClientException undecided(SynapClientException reason) {
