@@ -79,6 +79,9 @@ class CpuCachePrefetcherTest {
                     for (int i = 0; i < HashSlots.SHARDS; i++) {
                         store.engine.shard(i).reset();
                     }
+                    while (store.engine.reclaimMemory()) {
+                        // The keys are freed in slices.
+                    }
                     assertThat(store.engine.pool.reservedBytes()).isLessThan(reserved);
                 }
             } finally {

@@ -1,11 +1,10 @@
-package io.synap.bench.row;
+package io.synap.bench.loops;
 
 import io.synap.bench.harness.BenchmarkEnvironment;
 import io.synap.bench.harness.BenchmarkScenario;
 import io.synap.bench.load.ClosedLoopGenerator;
 import io.synap.bench.load.LoadRequestEncoder;
 import io.synap.bench.load.LoopbackSockets;
-import io.synap.bench.load.PreEncodedPipelineLoad;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServer;
 import io.synap.bench.system.MeasurementException;

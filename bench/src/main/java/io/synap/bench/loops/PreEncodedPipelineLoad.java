@@ -1,5 +1,9 @@
-package io.synap.bench.load;
+package io.synap.bench.loops;
 
+import io.synap.bench.load.BenchRespRequest;
+import io.synap.bench.load.LoadRequestEncoder;
+import io.synap.bench.load.LoadThreads;
+import io.synap.bench.load.RespReplyScanner;
 import io.synap.bench.system.MeasurementException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,15 +19,15 @@ import java.util.function.Function;
 /**
  * Sends deep pipelines that were encoded in advance, so that the generator leaves the cores to the server. Thread-safe.
  */
-public final class PreEncodedPipelineLoad {
-    public static final int PIPELINE = 2048;
+final class PreEncodedPipelineLoad {
+    static final int PIPELINE = 2048;
     private static final int PIPELINES = 256;
     private static final int READ_BYTES = 256 << 10;
 
     private final List<ByteBuffer> pipelines = new ArrayList<>();
 
     /** @param command the words of a request for a random one of the keys of {@link LoadRequestEncoder} */
-    public PreEncodedPipelineLoad(int keys, Function<String, String[]> command) {
+    PreEncodedPipelineLoad(int keys, Function<String, String[]> command) {
         SplittableRandom random = new SplittableRandom(1);
         LoadRequestEncoder names = new LoadRequestEncoder();
         BenchRespRequest requests = new BenchRespRequest();
@@ -40,7 +44,7 @@ public final class PreEncodedPipelineLoad {
     }
 
     /** Keeps one pipeline in flight on each connection. Returns the number of replies; an error among them fails the load. */
-    public long run(List<SocketChannel> connections, Duration duration) throws IOException, InterruptedException {
+    long run(List<SocketChannel> connections, Duration duration) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + duration.toNanos();
         List<Callable<Long>> clients = new ArrayList<>();
         for (SocketChannel connection : connections) {
