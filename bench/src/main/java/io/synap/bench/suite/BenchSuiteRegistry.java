@@ -22,6 +22,7 @@ import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
 import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.loops.EventLoopScalingBenchmark;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
 import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.pubsub.PubSubBenchTopology;
@@ -418,7 +419,9 @@ public final class BenchSuiteRegistry {
     }
 
     private static void scaling(SuitePlan plan) {
-        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+        plan.add("server", new MemorySizingBenchmark())
+                .add("nodes", new IdleClusterBenchmark())
+                .add("loops", new EventLoopScalingBenchmark());
     }
 
     private static void replica(SuitePlan plan) {
