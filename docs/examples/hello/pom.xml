@@ -18,7 +18,7 @@
     <dependency>
       <groupId>io.synap</groupId>
       <artifactId>synap-client</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
+      <version>1.0.0</version>
     </dependency>
   </dependencies>
 </project>
