@@ -5,6 +5,7 @@ import io.synap.engine.kv.HashTableSegment;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.memory.CacheLineLoader;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.MappedChunkSet;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
 
@@ -13,8 +14,11 @@ import io.synap.protocol.HashSlots;
  *
  * <p>A lookup waits for memory two or three times: for the slot, for the entry, for the end of the value. This takes
  * most of an operation's time. The reads of different keys do not depend on each other, so several keys are loaded at
- * the same time. It changes nothing and guarantees nothing: a shard whose lock is taken is skipped, and if a key
- * changes meanwhile, the read was only useless.
+ * the same time. It changes nothing and guarantees nothing.
+ *
+ * <p>Keys are loaded without locks, because a pipeline would hold up to half of the shards at once. So what is read can be outdated, or
+ * freed and reused. An address is followed only if {@link MappedChunkSet} contains it, and only within its page. The trees of large
+ * collections are searched under their shards' locks; a shard whose lock is taken is skipped.
  *
  * <p>Source of the idea: Chen, Ailamaki, Gibbons, Mowry, "Improving hash join performance through
  * prefetching", 2004 (group prefetching).
@@ -29,14 +33,16 @@ public final class CpuCachePrefetcher {
     private static final int LINE_BYTES = CacheLineLoader.LINE_BYTES;
 
     private final StorageEngine engine;
+    private final MappedChunkSet mapped;
+    private final int stripe;
     private final CacheLineLoader lines = new CacheLineLoader(KEYS_MAX * ENTRY_LINES_MAX);
     private final BTreePrefetcher trees = new BTreePrefetcher(KEYS_MAX, lines);
 
     private final int[] shards = new int[KEYS_MAX];
     private final long[] hashes = new long[KEYS_MAX];
-    /** 0 for a key whose shard is not locked. */
+    /** Mapped addresses that were segments, or 0. */
     private final long[] segments = new long[KEYS_MAX];
-    /** Probably the entry of the key, else another one of its shard, or 0. */
+    /** Mapped addresses that probably are the entries of the keys, or 0. */
     private final long[] entries = new long[KEYS_MAX];
 
     private int count;
@@ -49,6 +55,8 @@ public final class CpuCachePrefetcher {
 
     public CpuCachePrefetcher(StorageEngine engine) {
         this.engine = engine;
+        this.mapped = engine.pool.mapped();
+        this.stripe = mapped.newStripe();
     }
 
     /** Adds a key unless it is the same as the last; at most {@link #KEYS_MAX} before the next {@link #load}. */
@@ -72,10 +80,9 @@ public final class CpuCachePrefetcher {
         if (count != 1 || memberCount < 2) {
             return count > 1;
         }
-        long locked = tryLock();
+        long locked = tryLock(1L << shards[0]);
         try {
-            long segment = segment(0, locked, database);
-            return segment != 0 && BTreePrefetcher.accepts(HashTableSegment.findTag(segment, hashes[0]));
+            return BTreePrefetcher.accepts(lockedEntry(0, locked, database));
         } finally {
             unlock(locked);
         }
@@ -89,13 +96,10 @@ public final class CpuCachePrefetcher {
 
     /** Loads the memory of the added keys and members, and removes them. */
     public void load(int database) {
-        long locked = tryLock();
+        long locked = tryLock(loadKeys(database));
         try {
-            loadSlots(locked, database);
-            loadEntries();
-            loadValues();
-            for (int i = 0; i < memberCount; i++) {
-                trees.add(entries[memberKeys[i]], members[i], memberLengths[i]);
+            for (int i = 0; locked != 0 && i < memberCount; i++) {
+                trees.add(lockedEntry(memberKeys[i], locked, database), members[i], memberLengths[i]);
             }
             trees.load();
         } finally {
@@ -104,12 +108,31 @@ public final class CpuCachePrefetcher {
         }
     }
 
-    private long tryLock() {
+    /** Returns the shards in which a member probably belongs to a tree; bit i is shard i. */
+    private long loadKeys(int database) {
+        mapped.enter(stripe);
+        try {
+            loadSlots(database);
+            loadEntries();
+            loadValues();
+            long withTrees = 0;
+            for (int i = 0; i < memberCount; i++) {
+                long entry = entries[memberKeys[i]];
+                if (BTreePrefetcher.hasTrees(entry)) {
+                    withTrees |= 1L << shards[memberKeys[i]];
+                }
+            }
+            return withTrees;
+        } finally {
+            mapped.exit(stripe);
+        }
+    }
+
+    private long tryLock(long wanted) {
         long locked = 0;
-        for (int i = 0; i < count; i++) {
-            long bit = 1L << shards[i];
-            if ((locked & bit) == 0 && engine.shard(shards[i]).locking().tryLock()) {
-                locked |= bit;
+        for (long rest = wanted; rest != 0; rest &= rest - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(rest)).locking().tryLock()) {
+                locked |= Long.lowestOneBit(rest);
             }
         }
         return locked;
@@ -121,17 +144,23 @@ public final class CpuCachePrefetcher {
         }
     }
 
-    private long segment(int key, long locked, int database) {
+    /** Probably the entry of a key, else another one of its shard; 0 if there is none or the shard is not locked. */
+    private long lockedEntry(int key, long locked, int database) {
         ShardDatabase present = (locked & (1L << shards[key])) == 0
                 ? null
                 : engine.shard(shards[key]).databases().find(database);
-        return present == null ? 0 : present.keys.table.segment(hashes[key]);
+        return present == null ? 0 : HashTableSegment.findTag(present.keys.table.segment(hashes[key]), hashes[key]);
+    }
+
+    private long ifMapped(long address) {
+        return mapped.contains(address) ? address : 0;
     }
 
     /** Loads the slots where the searches start. */
-    private void loadSlots(long locked, int database) {
+    private void loadSlots(int database) {
         for (int i = 0; i < count; i++) {
-            segments[i] = segment(i, locked, database);
+            ShardDatabase present = engine.shard(shards[i]).databases().find(database);
+            segments[i] = present == null ? 0 : ifMapped(present.keys.table.segmentRacy(hashes[i]));
             if (segments[i] != 0) {
                 lines.add(HashTableSegment.homeAddress(segments[i], hashes[i]));
             }
@@ -142,7 +171,7 @@ public final class CpuCachePrefetcher {
     /** Loads the first two lines of each entry, which are all of a small one. */
     private void loadEntries() {
         for (int i = 0; i < count; i++) {
-            long entry = segments[i] == 0 ? 0 : HashTableSegment.findTag(segments[i], hashes[i]);
+            long entry = segments[i] == 0 ? 0 : ifMapped(HashTableSegment.findTag(segments[i], hashes[i]));
             entries[i] = entry;
             if (entry != 0) {
                 lines.add(entry);
@@ -163,7 +192,7 @@ public final class CpuCachePrefetcher {
             long first = entry & -LINE_BYTES;
             long end = Math.min(
                     KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry),
-                    first + ENTRY_LINES_MAX * LINE_BYTES);
+                    Math.min(first + ENTRY_LINES_MAX * LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1)));
             for (long at = first + 2 * LINE_BYTES; at < end; at += LINE_BYTES) {
                 lines.add(at);
             }

@@ -22,11 +22,15 @@ import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
 import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.loops.EventLoopScalingBenchmark;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
 import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.pubsub.PubSubBenchTopology;
 import io.synap.bench.pubsub.RespPubSubProtocol;
 import io.synap.bench.report.BenchmarkSuite;
+import io.synap.bench.request.BareVertxBenchmark;
+import io.synap.bench.request.FirstSecondsBenchmark;
+import io.synap.bench.request.KeyRequest;
 import io.synap.bench.row.ApiBenchmarkContext;
 import io.synap.bench.row.ApiBenchmarkScripts;
 import io.synap.bench.row.BrokerThroughputBenchmark;
@@ -181,13 +185,13 @@ public final class BenchSuiteRegistry {
                     BenchSuiteRegistry::pubSub),
             new Entry(
                     BenchmarkSuite.HTTP,
-                    "GET and PUT over HTTP, beside the GET of Redis and Valkey.",
+                    "GET and PUT over HTTP, beside a bare Vert.x handler and the GET of Redis and Valkey.",
                     new Sizes(0, 0),
                     new Sizes(0, 0),
                     BenchSuiteRegistry::http),
             new Entry(
                     BenchmarkSuite.WEBSOCKET,
-                    "WebSockets: a room with many subscribers, idle connections, a queue.",
+                    "WebSockets: a room with many subscribers, idle connections, a queue, requests.",
                     new Sizes(0, 5),
                     new Sizes(0, 2),
                     BenchSuiteRegistry::webSocket),
@@ -396,6 +400,8 @@ public final class BenchSuiteRegistry {
     private static void http(SuitePlan plan) {
         plan.besideRedis()
                 .add("http", new HttpBenchmark())
+                .add("bare", new BareVertxBenchmark(List.of(KeyRequest.HTTP_GET, KeyRequest.HTTP_PUT)))
+                .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.HTTP_GET))
                 .add("latency", new LatencyBenchmark("http.latency", "HTTP GET and PUT", LoadProtocol.HTTP, 10_000))
                 .add("monitor", new MonitoringOverheadBenchmark());
     }
@@ -403,7 +409,9 @@ public final class BenchSuiteRegistry {
     private static void webSocket(SuitePlan plan) {
         plan.add("room-1000", new RoomFanoutBenchmark())
                 .add("idle-20000", new IdleWebSocketBenchmark())
-                .add("queue", QueueDrainBenchmarks::webSocket);
+                .add("queue", QueueDrainBenchmarks::webSocket)
+                .add("bare", new BareVertxBenchmark(List.of(KeyRequest.WEBSOCKET_GET)))
+                .add("first-seconds", new FirstSecondsBenchmark(KeyRequest.WEBSOCKET_GET));
     }
 
     private static void client(SuitePlan plan) {
@@ -411,7 +419,9 @@ public final class BenchSuiteRegistry {
     }
 
     private static void scaling(SuitePlan plan) {
-        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+        plan.add("server", new MemorySizingBenchmark())
+                .add("nodes", new IdleClusterBenchmark())
+                .add("loops", new EventLoopScalingBenchmark());
     }
 
     private static void replica(SuitePlan plan) {
