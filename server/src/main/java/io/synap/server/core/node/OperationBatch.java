@@ -43,6 +43,12 @@ public final class OperationBatch {
         var _ = OperationCodec.encode(operation, reserve(OperationCodec.encodedLengthMax(operation)));
     }
 
+    /** Replaces an operation by a copy of one that is not in this batch. Earlier addresses become invalid. */
+    void replace(int index, long operation) {
+        add(operation);
+        offsets[index] = offsets[--count];
+    }
+
     /** Adds an operation of this length, which the caller must write at once. Earlier addresses become invalid. */
     public long reserve(long length) {
         long base = buffer.ensure(used + length, used);

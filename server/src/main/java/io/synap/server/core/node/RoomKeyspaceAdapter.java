@@ -190,11 +190,17 @@ public final class RoomKeyspaceAdapter {
                 ? room.expiresAt()
                 : EncodedOperation.deadline(operation);
         remove(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        return writeLike(operation, index, plainSet(operation, deadline));
+    }
+
+    /** A SET like this one, without conditions and with this deadline. It is valid until the writer's next use. */
+    private long plainSet(long operation, long deadline) {
         long plain = begin(OperationType.SET, operation, deadline)
                 .putRaw(EncodedOperation.value(operation), EncodedOperation.valueLength(operation))
                 .end();
         EncodedOperation.setEvent(plain, EncodedOperation.event(operation));
-        return writeLike(operation, index, plain);
+        EncodedOperation.setDatabase(plain, EncodedOperation.database(operation));
+        return plain;
     }
 
     private OperationOutcome expire(int index, StreamRoom room, long operation, OperationOutcome outcome) {
@@ -227,7 +233,7 @@ public final class RoomKeyspaceAdapter {
     }
 
     /**
-     * Removes the rooms that are in the way of operations whose shards are locked.
+     * Removes the rooms that are in the way of operations whose shards are locked. A SET that keeps the TTL gets that of its room.
      *
      * @throws SynapException WRONG_TYPE, NO_PERMISSION; then none is removed
      */
@@ -245,6 +251,10 @@ public final class RoomKeyspaceAdapter {
                 require(Permission.CONFIGURE, room.database(), room.name());
                 replaced = replaced == null ? new LinkedHashSet<>() : replaced;
                 replaced.add(room);
+                if (EncodedOperation.type(operation) == OperationType.SET
+                        && EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)) {
+                    operations.replace(i, plainSet(operation, room.expiresAt()));
+                }
             }
         }
         if (replaced != null) {
