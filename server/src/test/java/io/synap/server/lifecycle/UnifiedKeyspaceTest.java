@@ -156,6 +156,40 @@ class UnifiedKeyspaceTest {
     }
 
     @Test
+    void aStringThatReplacesARoomCanKeepItsTtl() throws Exception {
+        call("SELECT 3");
+        for (String replacement :
+                List.of("SET room v", "MSETEX 1 room v", "MSETEX 3 room first other 1 room v", "MSETEX 1 room v XX")) {
+            call("FLUSHDB");
+            call("XADD room 1-1 f v");
+            call("PEXPIREAT room 4000000000000");
+            call(replacement + " KEEPTTL");
+            assertThat(List.of(call("GET room"), call("PEXPIRETIME room")))
+                    .as(replacement)
+                    .containsExactly("v", "4000000000000");
+        }
+        stop();
+        start();
+        call("SELECT 3");
+        assertThat(call("PEXPIRETIME room")).isEqualTo("4000000000000");
+    }
+
+    @Test
+    void aFullGroupNamesItsLimitAndContinuesAfterItsPendingEventIsTrimmed() throws Exception {
+        call("XADD full 1-1 f v");
+        call("XADD full 2-1 f v");
+        http("PUT /streams/full/groups/g"
+                + " {\"from\":\"first\",\"pending_max\":1,\"lease_ms\":600000,\"backoff_min_ms\":0}");
+        String read = "XREADGROUP GROUP g c STREAMS full >";
+        assertThat(call(read)).contains("1-1");
+        call("XTRIM full MAXLEN 1");
+        assertThat(call(read)).contains("LIMITREACHED", "pending_max");
+
+        http("POST /streams/full/groups/g/extend {\"receipts\":[\"0\"],\"lease_ms\":1}");
+        Eventually.holds(() -> call(read).contains("2-1"));
+    }
+
+    @Test
     void keysAndRoomsExpireInEveryDatabase() throws Exception {
         for (String database : List.of("0", "9")) {
             call("SELECT " + database);

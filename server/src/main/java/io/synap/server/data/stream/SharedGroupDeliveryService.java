@@ -8,6 +8,7 @@ import io.synap.engine.stream.RoomConsumerGroups;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.protocol.operation.Bytes;
@@ -144,6 +145,17 @@ public final class SharedGroupDeliveryService {
         SharedGroupOperationCodec.writeRead(
                 writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
         return execute(writer.end(), sink);
+    }
+
+    /** The error for a rejected read. */
+    public SynapException readRejection(ErrorCode code) {
+        if (code != ErrorCode.LIMIT_REACHED) {
+            return new SynapException(code);
+        }
+        return new SynapException(
+                code,
+                "the group has as many unacknowledged events as its pending_max, or " + limits.consumersMax()
+                        + " consumers");
     }
 
     /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */

@@ -199,7 +199,7 @@ final class RespXReadGroupCommand {
         OperationOutcome outcome = deliver(request, index, batch);
         ErrorCode rejection = outcome.rejection();
         if (rejection != null && !hasOthers) {
-            throw new SynapException(rejection);
+            throw scope.commands().deliveries().readRejection(rejection);
         }
         boolean any = rejection == null && (batch.count() > 0 || !request.unread[index]);
         if (any) {

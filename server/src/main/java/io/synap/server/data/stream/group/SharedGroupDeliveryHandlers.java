@@ -3,6 +3,7 @@ package io.synap.server.data.stream.group;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
 import io.synap.protocol.command.CommonCommandFields;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
 import io.synap.server.core.command.DeliveryFields;
 import io.synap.server.core.dispatch.CommandCall;
@@ -75,8 +76,12 @@ public final class SharedGroupDeliveryHandlers {
         store.requireLogCapacity(64);
         RoomIdentity label = store.rooms.with(RoomIdentity::of);
         GroupDeliveryCopyBuffer batch = store.batch(most);
-        OperationOutcomes.checked(
-                deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch));
+        ErrorCode rejection = deliveries
+                .read(store.room(), store.group, store.consumer, most, noAck, lease, batch)
+                .rejection();
+        if (rejection != null) {
+            throw deliveries.readRejection(rejection);
+        }
         if (batch.count() == 0 && !last) {
             return false;
         }
