@@ -31,7 +31,7 @@ public final class PresenceDescriptors {
             "PresentMember",
             MEMBER,
             optional(INFO),
-            integer("connections", "The number of its connections."),
+            integer("connections", "The number of its connections; 0 during its grace time."),
             integer("since", "When it joined.").canonically("joined_ms"));
     private static final FieldSchema PRESENCE_PAGE = type("PresencePage", CommonCommandFields.PAGE, ROOM);
 

@@ -125,7 +125,8 @@ final class QueueFields {
     private static final Field HEADERS_BASE64 =
             array("headers_base64", ANY, "The headers that are not UTF-8, each with its name and its value.");
     static final Field DEPTH = integer("depth", "The number of messages, without dead letters.");
-    private static final Field CONSUMERS = integer("consumers", "The number of consumers.");
+    private static final Field CONSUMERS =
+            integer("consumers", "The number of consumers that have messages in flight.");
     private static final Field READY = integer("ready", "How many can be received now.");
     private static final Field IN_FLIGHT = integer("in_flight", "How many are leased.");
     private static final Field OLDEST_READY_AGE_MS = integer(
