@@ -134,7 +134,7 @@ public interface CommandCall {
         throw new SynapException(ErrorCode.NOT_SUPPORTED, "this command cannot wait on this transport");
     }
 
-    /** As {@link #await}, for a change of accounts. Over HTTP it is answered also if it changes what its own client may do. */
+    /** As {@link #await}, for a change of accounts. It is answered also if it changes what its own client may do. */
     default <T> void awaitAccounts(CompletionStage<T> change, Consumer<T> reply) {
         await(change, reply);
     }

@@ -83,6 +83,7 @@ final class ConnectionTimeoutSweeper {
             boolean exempt = connection
                             .stops()
                             .has(RespBlockReasons.LOGGING_IN
+                                    | RespBlockReasons.CHANGING_ACCOUNTS
                                     | RespBlockReasons.AWAITING_LEADER
                                     | RespBlockReasons.AWAITING_UPSTREAM)
                     && !listens;

@@ -41,6 +41,9 @@ public final class RespBlockReasons {
     /** The leader has to answer earlier requests first, see {@link RespClusterRoute}. */
     static final int AWAITING_UPSTREAM = 1 << 11;
 
+    /** The suspended command changes accounts, and is answered even if that ends the permissions of its client. */
+    public static final int CHANGING_ACCOUNTS = 1 << 12;
+
     private final RespConnection connection;
     private final EventExecutor eventLoop;
     private int reasons;
@@ -174,7 +177,7 @@ public final class RespBlockReasons {
         SuspendedCommand ended = suspension;
         if (ended != null) {
             suspension = null;
-            remove(SUSPENDED | LOGGING_IN);
+            remove(SUSPENDED | LOGGING_IN | CHANGING_ACCOUNTS);
             ended.end();
         }
     }

@@ -38,6 +38,10 @@ final class DeferredCalls {
         return all.stream().anyMatch(each -> !each.commandName().equals("connection.auth"));
     }
 
+    boolean hasOnlyChangesOfAccounts() {
+        return !all.isEmpty() && all.stream().allMatch(each -> each.changesAccounts);
+    }
+
     /** A request with this ID that can wait, and precedes the request with that number; null if there is none. */
     @Nullable
     WebSocketCommandCall findWaiting(String id, long before) {

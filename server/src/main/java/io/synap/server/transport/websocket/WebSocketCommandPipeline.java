@@ -390,6 +390,11 @@ final class WebSocketCommandPipeline {
         return deferred != null && deferred.hasOtherThanLogin();
     }
 
+    /** Whether the connection has no work but changes of accounts, which are answered even if they end its permissions. */
+    boolean onlyChangesAccounts() {
+        return deferred != null && deferred.hasOnlyChangesOfAccounts() && connection.subscriptions() == 0;
+    }
+
     void done(WebSocketCall call) {
         inFlight--;
         WebSocketHeapReservation taken = memory == null ? null : memory.remove(call);

@@ -366,7 +366,9 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             closing.checkTimeout(now);
             return;
         }
-        String refusal = activity.lostAuthorization(upgrade.client(), now, this::hasAuthorizedWork);
+        String refusal = commands.onlyChangesAccounts()
+                ? null
+                : activity.lostAuthorization(upgrade.client(), now, this::hasAuthorizedWork);
         if (refusal != null) {
             close(CloseCode.UNAUTHENTICATED, refusal);
             return;

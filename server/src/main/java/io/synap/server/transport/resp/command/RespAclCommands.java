@@ -13,6 +13,7 @@ import io.synap.server.core.account.User;
 import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
 import io.synap.server.transport.resp.AclLog;
+import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -282,6 +283,7 @@ final class RespAclCommands {
     private static <T> void answer(
             RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> answer) {
         SuspendedCommand suspension = call.connection().suspend();
+        call.connection().stops().add(RespBlockReasons.CHANGING_ACCOUNTS);
         change.whenComplete((result, failure) -> suspension.completeFromAnywhere(reply -> {
             if (failure == null) {
                 answer.accept(reply, result);
