@@ -1,6 +1,7 @@
 package io.synap.server.core.security;
 
 import io.synap.server.Eventually;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +39,13 @@ public final class DelayedAuthenticator implements Authenticator {
         public boolean isValid() {
             return !user.isEmpty();
         }
+    }
+
+    /** Waits for a password, and accepts it after an action. */
+    public void acceptAfter(Callable<?> action) throws Exception {
+        asked.join();
+        var _ = action.call();
+        verified.complete(ClientIdentity.OPEN);
     }
 
     /** Waits for a password, and accepts it after the server could notice that the key has lost its permissions. */

@@ -6,6 +6,7 @@ import io.synap.server.Eventually;
 import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.DelayedAuthenticator;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -91,6 +92,35 @@ class ClientDisconnectTest {
             client.send("AUTH ann secret\r\n");
             login.acceptAfterTheKeyHasChanged();
             assertThat(client.reply()).isEqualTo("+OK\r\n");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"AUTH ann secret", "HELLO 2 AUTH ann secret"})
+    void aSlowLoginAuthenticatesOnlyItsOwnConnection(String command) throws Exception {
+        DelayedAuthenticator login = new DelayedAuthenticator();
+        List<RawRespConnection> others = new ArrayList<>();
+        try (RespTestServer slow = RespTestServer.with(new AccessControl(login, List.of()));
+                RawRespConnection client = new RawRespConnection(slow.port())) {
+            client.send(command + "\r\n");
+            login.acceptAfter(() -> {
+                // Connections are assigned in turn, so some share the event loop of the client.
+                for (int i = 0; i < 8; i++) {
+                    others.add(new RawRespConnection(slow.port()));
+                    assertThat(others.getLast().call("GET", "k")).startsWith("-NOAUTH");
+                }
+                return null;
+            });
+            assertThat(client.reply()).doesNotStartWith("-");
+
+            for (RawRespConnection other : others) {
+                assertThat(other.call("GET", "k")).startsWith("-NOAUTH");
+            }
+            assertThat(client.call("GET", "k")).isEqualTo("$-1\r\n");
+        } finally {
+            for (RawRespConnection other : others) {
+                other.close();
+            }
         }
     }
 }

@@ -78,7 +78,7 @@ final class RespAuthCommands {
         CompletableFuture<ClientIdentity> first = provisional.verifyAuth(user, password, address);
         if (first.isDone() && !(first.isCompletedExceptionally() && isBehind)) {
             try {
-                identified(call, first.join(), user, password);
+                identified(connection, first.join(), user, password);
             } catch (CompletionException failure) {
                 throw refusal(connection, user, failure);
             }
@@ -95,7 +95,7 @@ final class RespAuthCommands {
                         .thenCompose(later -> authenticator.verifyAuth(user, password, address)));
         var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
             if (failure == null) {
-                identified(call, identity, user, password);
+                identified(connection, identity, user, password);
                 reply.accept(own);
             } else {
                 own.error(refusal(connection, user, failure));
@@ -103,10 +103,11 @@ final class RespAuthCommands {
         })));
     }
 
-    private static void identified(RespCommandContext call, ClientIdentity identity, String user, String password) {
-        call.loop().identified(call.connection(), identity);
-        if (call.loop().node().leadership() != null) {
-            call.connection().client().login(user, password);
+    /** Takes no {@link RespCommandContext}, which belongs to another connection by the time that a password is verified. */
+    private static void identified(RespConnection connection, ClientIdentity identity, String user, String password) {
+        connection.loop().identified(connection, identity);
+        if (connection.loop().node().leadership() != null) {
+            connection.client().login(user, password);
         }
     }
 
