@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * A cluster of three servers, each in a process of its own. Further ones can join. Thread-safe, but each member is started and
  * stopped by one thread.
  */
-final class ClusterProcesses implements AutoCloseable {
+public final class ClusterProcesses implements AutoCloseable {
     static final int COUNT = 3;
     private static final int COUNT_MAX = 6;
     private static final int ROLE_MILLIS_MAX = 1_000;
@@ -49,7 +49,7 @@ final class ClusterProcesses implements AutoCloseable {
     private final AtomicReferenceArray<@Nullable ServerProcess> members = new AtomicReferenceArray<>(COUNT_MAX);
 
     /** Members that reach each other by loopback. */
-    ClusterProcesses(Path folder, String... settings) throws IOException {
+    public ClusterProcesses(Path folder, String... settings) throws IOException {
         this(folder, null, freePorts(), settings);
     }
 
@@ -93,7 +93,7 @@ final class ClusterProcesses implements AutoCloseable {
         return own == null ? "127.0.0.1" : own.address(member);
     }
 
-    void startAll() {
+    public void startAll() {
         IntStream.range(0, COUNT).parallel().forEach(this::start);
     }
 
@@ -242,7 +242,7 @@ final class ClusterProcesses implements AutoCloseable {
                 () -> votes.matcher(status(awaitLeader())).results().count() == COUNT);
     }
 
-    ServerProcess get(int member) {
+    public ServerProcess get(int member) {
         ServerProcess process = members.get(member);
         if (process == null) {
             throw new IllegalStateException("n" + member + " was not started");
