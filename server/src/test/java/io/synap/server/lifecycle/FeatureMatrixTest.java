@@ -105,6 +105,7 @@ class FeatureMatrixTest {
     }
 
     @Test
+    @Tag("nightly")
     void backupAndRestore() throws Exception {
         restore();
     }
