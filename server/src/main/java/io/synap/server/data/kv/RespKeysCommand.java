@@ -7,6 +7,7 @@ import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.data.kv.RespKeyspaceCommands.KeyCollector;
 import io.synap.server.transport.resp.RespCaller;
+import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
@@ -85,6 +86,8 @@ final class RespKeysCommand {
             gathered.discard();
             connection.failed(fault);
             return;
+        } finally {
+            RespClientState.release(loop.access());
         }
         nanos += System.nanoTime() - began;
         if (cursor != 0) {

@@ -2,9 +2,9 @@ package io.synap.server.data.script;
 
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.transport.resp.RespCaller;
+import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
@@ -110,9 +110,7 @@ final class LongRunningScript {
             } else {
                 access.commit();
             }
-            // Named commands can share the accessor.
-            access.select(0);
-            access.rooms().setRights(EffectivePermissions.NONE);
+            RespClientState.release(access);
             access.endBatch();
         }
     }

@@ -8,7 +8,6 @@ import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
@@ -78,7 +77,7 @@ final class InProcessRespCall implements RespCaller {
             }
         } finally {
             hasChanged |= access.changes() != changes;
-            leave();
+            RespClientState.release(access);
             progress = call.takeProgress();
             reply.discard();
         }
@@ -87,12 +86,6 @@ final class InProcessRespCall implements RespCaller {
         } else if (suspension == null) {
             postpone();
         }
-    }
-
-    /** The named commands share the accessor. They use database 0, and no room is a key for them. */
-    private void leave() {
-        access.select(0);
-        access.rooms().setRights(EffectivePermissions.NONE);
     }
 
     /** Writes a long reply at once, and gives up as soon as no result could have it. */
@@ -145,7 +138,7 @@ final class InProcessRespCall implements RespCaller {
         } catch (RuntimeException wrong) {
             failed(wrong);
         } finally {
-            leave();
+            RespClientState.release(access);
             access.endBatch();
         }
     }

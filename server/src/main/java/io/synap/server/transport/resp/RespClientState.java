@@ -6,6 +6,7 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.ArrayList;
@@ -194,6 +195,12 @@ public final class RespClientState implements AccessControl.Client {
     public void use(ShardAccessor access) {
         access.select(database);
         access.rooms().setRights(identity().rights());
+    }
+
+    /** Ends {@link #use} before the end of a turn. Named commands can share the accessor: they use database 0, and no room is a key. */
+    public static void release(ShardAccessor access) {
+        access.select(0);
+        access.rooms().setRights(EffectivePermissions.NONE);
     }
 
     public void select(int number) {

@@ -120,6 +120,21 @@ class CollectionHandlersTest {
         assertThat(ask("redis.call {'args':['DEL','l'],'database':3}")).isEqualTo("{'result':1}");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
+    void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
+        ask("kv.set {'key':'own','value':'zero'}");
+        ask("redis.call {'args':['EVAL','for i=1,5000 do redis.call([[SET]], i, i)"
+                + " redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':5}");
+        for (int round = 0; round < 30; round++) {
+            var reading = later("redis.call_ro {'args':[" + read + "],'database':5}");
+            do {
+                assertThat(ask("kv.get {'key':'own'}")).contains("zero");
+            } while (!reading.isDone());
+            assertThat(reading.join()).startsWith("{'result':[");
+        }
+    }
+
     @Test
     void aRedisReplyIsReturnedInItsEncoding() throws IOException {
         ask("sortedset.zadd {'key':'z','member':'m','score':'inf'}");
