@@ -49,6 +49,8 @@ public enum BenchmarkSuite {
           log of the last tenth, Redis from the RDB file of SAVE, without a log.
         - **snapshot** is an open loop, like the row *latency* of the keys. All servers keep a write-ahead log with an fsync each
           second.
+        - **stalls**: one client sends a command on a million keys, members or messages. A second client of the same event loop sends a
+          GET each millisecond, and the row shows its longest wait. Each figure is one sample. Valkey does not rewrite its log.
         """),
     COLLECTIONS("Benchmarks: collections", """
         - Servers, rounds, ratios and the generator are as for the throughput of [the key-value suite](benchmarks.md). A round has
@@ -224,6 +226,8 @@ public enum BenchmarkSuite {
         - **nodes**: a single server, and then one, two and three shard groups of three members, on this machine and without
           clients. The figures are means of all nodes. CPU leaves out the JIT compilers. Connections and traffic are from
           `ss`, without the headers of TCP. Then the first leader gets 1,000 messages for a channel without subscribers.
+        - **loops**: one server with `everysec` gets requests for 500,000 keys, in rounds on one event loop and on all. Pipelines of 2,048
+          are encoded in advance. On two cores the generator and the log writer preempt the loops, so compare CPU time.
         """),
     SOAK("Soak run", """
         - [The soak run](soak.md) describes the load, the kills and the checks.

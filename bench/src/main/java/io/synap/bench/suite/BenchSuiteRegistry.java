@@ -22,6 +22,7 @@ import io.synap.bench.history.HistoryIsolationBenchmark;
 import io.synap.bench.history.HistoryReadBenchmark;
 import io.synap.bench.history.HistoryRooms;
 import io.synap.bench.load.LoadProtocol;
+import io.synap.bench.loops.EventLoopScalingBenchmark;
 import io.synap.bench.pubsub.NatsPubSubProtocol;
 import io.synap.bench.pubsub.PubSubBenchProtocol;
 import io.synap.bench.pubsub.PubSubBenchTopology;
@@ -76,6 +77,7 @@ import io.synap.bench.server.BaselineClusterLauncher;
 import io.synap.bench.server.BenchPersistenceMode;
 import io.synap.bench.server.BenchServerProvider;
 import io.synap.bench.server.CompetitorSelection;
+import io.synap.bench.stall.StallBenchmark;
 import io.synap.bench.system.ChildProcessRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -314,7 +316,8 @@ public final class BenchSuiteRegistry {
         plan.besideRedis()
                 .add("growth", new KeyspaceGrowthBenchmark())
                 .add("restart", new RestartBenchmark())
-                .add("snapshot", new SnapshotLatencyBenchmark());
+                .add("snapshot", new SnapshotLatencyBenchmark())
+                .add("stalls", new StallBenchmark());
     }
 
     private static void collections(SuitePlan plan) {
@@ -416,7 +419,9 @@ public final class BenchSuiteRegistry {
     }
 
     private static void scaling(SuitePlan plan) {
-        plan.add("server", new MemorySizingBenchmark()).add("nodes", new IdleClusterBenchmark());
+        plan.add("server", new MemorySizingBenchmark())
+                .add("nodes", new IdleClusterBenchmark())
+                .add("loops", new EventLoopScalingBenchmark());
     }
 
     private static void replica(SuitePlan plan) {

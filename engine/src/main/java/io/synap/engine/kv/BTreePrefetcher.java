@@ -35,9 +35,14 @@ public final class BTreePrefetcher {
         Arrays.setAll(searches, _ -> new BTreeDescent());
     }
 
+    /** Whether an entry is a collection in trees. The entry 0 is not. It reads only the entry's header. */
+    public static boolean hasTrees(long entry) {
+        return entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES);
+    }
+
     /** Whether an entry is a hash, set or sorted set that is large enough. The entry 0 is not. */
     public static boolean accepts(long entry) {
-        if (entry == 0 || !KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
+        if (!hasTrees(entry)) {
             return false;
         }
         long root = BTreeCollection.membersRoot(KeyValueEntry.value(entry));

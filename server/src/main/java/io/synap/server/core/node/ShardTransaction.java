@@ -19,6 +19,9 @@ import java.util.function.LongConsumer;
  * Confined to one thread at a time; reused.
  */
 public final class ShardTransaction {
+    /** The set of all shards. */
+    public static final long ANY_SHARD = -1;
+
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
 
@@ -54,6 +57,9 @@ public final class ShardTransaction {
     boolean wasPaused;
 
     private boolean hasOtherEffects;
+    // See borrow.
+    private long borrowedStart;
+    private long borrowedEnd;
 
     private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
     private final List<Long> chunks = new ArrayList<>();
@@ -86,8 +92,20 @@ public final class ShardTransaction {
      */
     void add(Shard shard, long operation, boolean stays) {
         int length = EncodedOperation.length(operation);
-        record.add(shard.index(), shard.sequence(), stays ? operation : copy(operation, length), length);
+        boolean isBorrowed = operation >= borrowedStart && operation < borrowedEnd;
+        record.add(shard.index(), shard.sequence(), stays || isBorrowed ? operation : copy(operation, length), length);
         written |= 1L << shard.index();
+    }
+
+    /**
+     * Logs the operations in this memory without a copy, unless the transaction is nested. The memory must stay unchanged until the
+     * caller's commit.
+     */
+    public void borrow(long address, long bytes) {
+        if (depth == 1) {
+            borrowedStart = address;
+            borrowedEnd = address + bytes;
+        }
     }
 
     private long copy(long operation, int length) {
@@ -108,6 +126,11 @@ public final class ShardTransaction {
      */
     public void afterCommit(LongConsumer action) {
         actions.add(action);
+    }
+
+    /** Refuses the use of any other shard until the next call or the end; bit i is shard i. For a script's declared keys. */
+    public void restrictTo(long shards) {
+        locks.allowed = shards;
     }
 
     /** The number of operations that the transaction has applied. */
@@ -152,6 +175,7 @@ public final class ShardTransaction {
         overcommit = 0;
         isAdmitted = false;
         wasPaused = false;
+        borrowedEnd = 0;
         hasOtherEffects = false;
         next = kept.address();
         end = next + KEPT_BYTES;

@@ -16,9 +16,10 @@ import io.synap.server.data.kv.KvService.Move;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
+import io.synap.server.transport.resp.ResumableCommand;
 import io.synap.server.transport.resp.SlicedCommandProgress;
 import io.synap.server.transport.resp.key.RespKeyArguments;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /** Commands on keys and their deadlines. Confined to one event loop. */
 final class RespKeyCommands {
@@ -79,16 +80,28 @@ final class RespKeyCommands {
     /** Refuses the command before it has removed anything. */
     private static void requireAll(RespCommandContext call) {
         boolean mayRemoveRooms = call.allowed().rights().allowAll(PermissionDomain.STREAM, Permission.CONFIGURE);
+        // With many keys it is faster to examine each shard once.
+        long examined = 0;
+        long withRooms = 0;
         for (int i = 1; i < call.count(); i++) {
-            int shard = HashSlots.shardOf(call.key(i), call.length(i));
-            RoomTable rooms = call.loop()
-                    .node()
-                    .engine()
-                    .shard(shard)
-                    .streams()
-                    .tables()
-                    .of(call.access().database());
-            if (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) {
+            long key = call.key(i);
+            if (examined == -1L && withRooms == 0) {
+                continue;
+            }
+            int shard = HashSlots.shardOf(key, call.length(i));
+            if ((examined >>> shard & 1) == 0) {
+                examined |= 1L << shard;
+                RoomTable rooms = call.loop()
+                        .node()
+                        .engine()
+                        .shard(shard)
+                        .streams()
+                        .tables()
+                        .of(call.access().database());
+                withRooms |=
+                        (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) ? 1L << shard : 0;
+            }
+            if ((withRooms >>> shard & 1) != 0) {
                 requireIfRoom(call, i);
             }
         }
@@ -119,17 +132,12 @@ final class RespKeyCommands {
     }
 
     private void rename(RespCommandContext call, boolean onlyIfAbsent) {
-        Move move = execute(
-                call,
-                new Order(
-                        Kind.RENAME,
-                        call.nameAt(1),
-                        call.nameAt(2),
-                        call.access().database(),
-                        !onlyIfAbsent));
-        if (move == null) {
-            return;
-        }
+        Order order = new Order(
+                Kind.RENAME, call.nameAt(1), call.nameAt(2), call.access().database(), !onlyIfAbsent);
+        execute(call, order, move -> renamed(call, move, onlyIfAbsent));
+    }
+
+    private static void renamed(RespCommandContext call, Move move, boolean onlyIfAbsent) {
         if (move == Move.SOURCE_ABSENT) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
@@ -162,10 +170,8 @@ final class RespKeyCommands {
         if (kind == Kind.COPY) {
             ensureRoomCanBeCopied(call);
         }
-        Move move = execute(call, new Order(kind, call.nameAt(1), call.nameAt(target), database, replace));
-        if (move != null) {
-            call.reply().integer(move == Move.DONE);
-        }
+        Order order = new Order(kind, call.nameAt(1), call.nameAt(target), database, replace);
+        execute(call, order, move -> call.reply().integer(move == Move.DONE));
     }
 
     private void ensureRoomCanBeCopied(RespCommandContext call) {
@@ -179,10 +185,30 @@ final class RespKeyCommands {
         }
     }
 
-    /** Null if the command has to wait for the log. */
-    private @Nullable Move execute(RespCommandContext call, Order order) {
+    private void execute(RespCommandContext call, Order order, Consumer<Move> reply) {
         KeyMoveService moves = kv.moves();
-        return call.hasLogSpace(moves.logBytes(order)) ? moves.execute(order) : null;
+        KeyMoveService.StagedMove staged = moves.stage(order);
+        if (staged == null) {
+            if (call.hasLogSpace(moves.logBytes(order))) {
+                reply.accept(moves.execute(order));
+            }
+            return;
+        }
+        call.run(new ResumableCommand() {
+            @Override
+            public boolean step(RespCommandContext request) {
+                boolean isLast = staged.step() && request.hasLogSpace(moves.logBytes(order));
+                if (isLast) {
+                    reply.accept(staged.execute());
+                }
+                return isLast;
+            }
+
+            @Override
+            public void close() {
+                staged.close();
+            }
+        });
     }
 
     private void expire(RespCommandContext call, ExpiryOption unit) {
