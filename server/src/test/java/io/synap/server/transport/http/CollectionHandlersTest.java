@@ -124,14 +124,19 @@ class CollectionHandlersTest {
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
     void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
-        ask("redis.call {'args':['EVAL','for i=1,5000 do redis.call([[SET]], i, i)"
-                + " redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':5}");
-        for (int round = 0; round < 30; round++) {
-            var reading = later("redis.call_ro {'args':[" + read + "],'database':5}");
-            do {
-                assertThat(ask("kv.get {'key':'own'}")).contains("zero");
-            } while (!reading.isDone());
-            assertThat(reading.join()).startsWith("{'result':[");
+        ask("redis.call {'args':['EVAL','for i=1,1e5 do redis.call([[SET]], i, i) end"
+                + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':5}");
+        // The server assigns connections to its two event loops in turn.
+        try (SessionTestClient first = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 1));
+                SessionTestClient second = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 2))) {
+            for (int round = 0; round < 10; round++) {
+                var reading = later("redis.call_ro {'args':[" + read + "],'database':5}");
+                do {
+                    assertThat(first.ask(0, 0, "kv.get {'key':'own'}")).contains("zero");
+                    assertThat(second.ask(0, 0, "kv.get {'key':'own'}")).contains("zero");
+                } while (!reading.isDone());
+                assertThat(reading.join()).startsWith("{'result':[");
+            }
         }
     }
 
