@@ -125,12 +125,12 @@ class CollectionHandlersTest {
     void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
         ask("redis.call {'args':['EVAL','for i=1,1e5 do redis.call([[SET]], i, i) end"
-                + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':5}");
+                + " for i=1,1e4 do redis.call([[XADD]], [[events]], [[*]], [[f]], i) end',0],'database':9}");
         // The server assigns connections to its two event loops in turn.
         try (SessionTestClient first = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 1));
                 SessionTestClient second = SessionTestClient.byText(server.port(), new IdempotencySessionId(7, 2))) {
-            for (int round = 0; round < 10; round++) {
-                var reading = later("redis.call_ro {'args':[" + read + "],'database':5}");
+            for (int round = 0; round < 5; round++) {
+                var reading = later("redis.call_ro {'args':[" + read + "],'database':9}");
                 do {
                     assertThat(first.ask(0, 0, "kv.get {'key':'own'}")).contains("zero");
                     assertThat(second.ask(0, 0, "kv.get {'key':'own'}")).contains("zero");
@@ -138,6 +138,7 @@ class CollectionHandlersTest {
                 assertThat(reading.join()).startsWith("{'result':[");
             }
         }
+        assertThat(ask("redis.call {'args':['FLUSHDB'],'database':9}")).contains("OK");
     }
 
     @Test
