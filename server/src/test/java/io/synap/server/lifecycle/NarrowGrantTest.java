@@ -13,6 +13,9 @@ import io.synap.client.room.ReadOptions;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.AccountWriter;
+import io.synap.server.core.security.ClientIdentity;
+import io.synap.server.core.security.ConnectionAuthState;
+import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.process.RespClient;
 import java.io.IOException;
@@ -82,6 +85,40 @@ final class NarrowGrantTest {
 
     private static String reader(String... resources) {
         return key("", "read", resources).secret();
+    }
+
+    @Test
+    void subscriptionUnderAGrantThatIsWithdrawnBeforeTheNextCheckIsReported() {
+        AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
+        ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
+        connection.noteSubscription();
+        assertThat(connection.hasChanged()).isFalse();
+
+        rights.set(EffectivePermissions.ALL);
+        connection.noteSubscription();
+        rights.set(EffectivePermissions.NONE);
+
+        assertThat(connection.hasChanged()).isTrue();
+        assertThat(connection.hasChanged()).isFalse();
+    }
+
+    private static ClientIdentity changing(Supplier<EffectivePermissions> rights) {
+        return new ClientIdentity() {
+            @Override
+            public String user() {
+                return "user";
+            }
+
+            @Override
+            public EffectivePermissions rights() {
+                return rights.get();
+            }
+
+            @Override
+            public boolean isValid() {
+                return true;
+            }
+        };
     }
 
     private static void revoke(AccountWriter.CreatedKey key) {

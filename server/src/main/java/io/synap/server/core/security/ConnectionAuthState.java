@@ -11,7 +11,7 @@ public final class ConnectionAuthState {
     /** The client's permissions at the last check. */
     private EffectivePermissions seen;
 
-    /** Whether a login since the last check has replaced the permissions that opened a subscription. */
+    /** Whether other permissions than {@link #seen} have opened a subscription. */
     private boolean hasStaleSubscriptions;
 
     private @Nullable String credentials;
@@ -63,6 +63,11 @@ public final class ConnectionAuthState {
         EffectivePermissions before = seen;
         identity(limit.apply(known));
         hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !seen.equals(before));
+    }
+
+    /** A subscription opens. If the permissions differ from the last check, {@link #hasChanged} reports that even after they have returned. */
+    public void noteSubscription() {
+        hasStaleSubscriptions |= !identity.rights().equals(seen);
     }
 
     /** Changes the present identity, and each one with which the client authenticates on the open connection. */

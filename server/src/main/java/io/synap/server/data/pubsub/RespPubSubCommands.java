@@ -115,12 +115,14 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
         RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
         for (int i = 1; i < call.count(); i++) {
-            if (argument(call, i, reading).isExact()) {
+            byte[] name = call.arguments().bytes(i);
+            if (reading.apply(name).isExact()) {
                 call.allowed().require(call.argument(i));
             } else {
-                call.allowed().requirePattern(call.arguments().bytes(i));
+                call.allowed().requirePattern(name);
             }
         }
+        call.connection().client().who().noteSubscription();
         try {
             for (int i = 1; i < call.count(); i++) {
                 ChannelPattern pattern = argument(call, i, reading);

@@ -1,5 +1,7 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.BlockedClientRegistry;
@@ -44,7 +46,10 @@ final class BlockedPop implements BlockingCommand.Attempt {
             return false;
         }
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
-            if (access.waiters().afterServing(access.database(), arguments.bytes(key), stops::resumeAfterWaiters)) {
+            // The copy is not kept, so it does not count for the command. Nobody waits for a key that is too long.
+            byte[] name = RawMemory.toArray(
+                    arguments.address(key), Math.min(arguments.length(key), EncodedOperation.KEY_BYTES_MAX));
+            if (access.waiters().afterServing(access.database(), name, stops::resumeAfterWaiters)) {
                 stops.add(RespBlockReasons.AWAITING_WAITERS);
                 return true;
             }

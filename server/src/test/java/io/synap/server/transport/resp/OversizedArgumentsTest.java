@@ -32,7 +32,7 @@ final class OversizedArgumentsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"AUTH user", "KEYS", "HSCAN hash 0 MATCH", "UNSUBSCRIBE"})
+    @ValueSource(strings = {"AUTH user", "KEYS", "HSCAN hash 0 MATCH", "SUBSCRIBE", "UNSUBSCRIBE"})
     void longTextIsRefused(String command) throws IOException {
         assertThat(call(command, List.of("x".repeat(16 << 20)))).startsWith("-LIMITREACHED the names");
     }
