@@ -58,9 +58,15 @@ public final class DataMemoryBudget {
         leastExcess.set(Long.MAX_VALUE);
     }
 
-    /** The part of the excess over the limits that transactions have added. The rest is left from a higher maximum. */
+    /** The part of the excess over the limits that transactions have added. The rest is left from a higher maximum, or is the extensions' reserve. */
     long overcommitted(long excess) {
         return excess - leastExcess.accumulateAndGet(Math.max(0, excess), Math::min);
+    }
+
+    /** The extensions have used their reserve above the limits, which does not count as {@link #overcommitted}. */
+    void overdrawn(long bytes) {
+        long reserve = logs.reserveBytes();
+        leastExcess.updateAndGet(least -> least >= reserve ? least : Math.min(least + bytes, reserve));
     }
 
     /** Limits queues, rooms, topics and sessions to this percentage of the maximum. */

@@ -202,11 +202,16 @@ public final class ExtensionMemoryBudget {
         return overdraft;
     }
 
+    /** By how much results may exceed {@code memory.max}. */
+    long reserveBytes() {
+        return Math.max(RESERVE_BYTES_MIN, memory.maxBytes() / 8);
+    }
+
     /** Returns the overdraft. */
     private long check(ExtensionMemoryUsage.Totals all, Entry entry, boolean isAppend, boolean isControl) {
         if ((isAppend && entry.has(ExtensionStorageFlag.RESULTS))
                 || entry.has(ExtensionStorageFlag.RESULTS_ON_DEMAND)) {
-            return Math.max(RESERVE_BYTES_MIN, memory.maxBytes() / 8);
+            return reserveBytes();
         }
         // Senders wait earlier, but several of them can pass that check at once.
         if (entry.kind == Kind.BACKLOG && all.of(Kind.BACKLOG) > backlogShare()) {

@@ -848,6 +848,22 @@ public final class ShardAccessor {
         admission.admitEntry(bytes, spared, sparedLength, this);
     }
 
+    /**
+     * Admits the first write of a script.
+     *
+     * @param mayGrow whether its command can add data
+     * @throws SynapException OUT_OF_MEMORY
+     */
+    public void admitScript(boolean mayGrow) {
+        if (mayGrow) {
+            // As in Redis. A first write that adds nothing, such as an overwrite, would let all later ones exceed the
+            // maximum.
+            admitEntry(1, 0, 0);
+        } else if (!transaction.isAdmitted) {
+            admission.admitFirstRemoval();
+        }
+    }
+
     /** @throws SynapException as {@link DataNode#refusal}; DISK_FULL if not even removals can be logged */
     public void ensureServing() {
         node.ensureServing();

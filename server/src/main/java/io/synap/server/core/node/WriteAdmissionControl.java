@@ -186,6 +186,25 @@ final class WriteAdmissionControl {
         admitted(growth, growth);
     }
 
+    /**
+     * Admits the first write of a script if it is a removal, after which the script may grow. Half of the overcommit limit is kept for
+     * the scripts that have begun, so that none stops between a removal and its insertion.
+     */
+    void admitFirstRemoval() {
+        if (fits(1, false) || logCapacity() != LogCapacity.ENOUGH) {
+            return;
+        }
+        refresh();
+        if (free != NOTHING
+                && budget.overcommitted(-Math.min(free, familiesFree)) > OVERCOMMIT_BYTES_MAX / 2
+                && (familiesFree < 0 || -free > node.engine().evictableBytes(budget.effectivePolicy()))) {
+            throw LimitHitCounter.MEMORY.refuses(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY,
+                    "scripts have exceeded memory.max by 32 MiB; delete data with commands, or with the flag"
+                            + " allow-oom"));
+        }
+    }
+
     /** Admits growth of queues, rooms and topics. */
     void admitBytes(long bytes, ShardAccessor access) {
         if (!fits(bytes, false)) {
@@ -231,6 +250,9 @@ final class WriteAdmissionControl {
                 && need > 0
                 && need - overdraft > free) {
             throw LimitHitCounter.MEMORY.refuses(new SynapException(ErrorCode.OUT_OF_MEMORY));
+        }
+        if (overdraft > 0 && need > Math.min(free, familiesFree)) {
+            budget.overdrawn(need);
         }
         free = Math.max(free, need);
     }

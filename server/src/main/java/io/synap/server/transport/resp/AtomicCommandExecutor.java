@@ -177,12 +177,8 @@ public final class AtomicCommandExecutor {
         if (command.writes()) {
             access.ensureServing();
             access.ensureTransactionCapacity();
-            // As in Redis. A first write that adds nothing, such as an overwrite, would let all later ones exceed the
-            // maximum.
-            if (isCapturing
-                    && !access.transaction().hasWritten()
-                    && command.spec().has(RedisCommandFlag.DENYOOM)) {
-                access.admitEntry(1, 0, 0);
+            if (isCapturing && !access.transaction().hasWritten()) {
+                access.admitScript(command.spec().has(RedisCommandFlag.DENYOOM));
             }
         }
         access.begin(shardsOf(command.spec(), call.arguments()));

@@ -82,6 +82,21 @@ final class TransactionMemoryTest {
     }
 
     @Test
+    void scriptsAtTheOvercommitLimitAreRefusedBeforeTheirRemoval() throws IOException {
+        eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
+        leaveFree(0);
+
+        for (int i = 0; i < 20; i++) {
+            eval("redis.call('SETRANGE', redis.call('LPOP', 'list'), ARGV[1], 'x')", 4 * MIB);
+        }
+        assertThat(eval("return redis.call('LLEN', 'list') + #redis.call('KEYS', '[0-9]*')", ""))
+                .isEqualTo(":20\r\n");
+        assertThat(eval("return redis.call('DEL', '1')", "")).startsWith("-OOM");
+        assertThat(eval("#!lua flags=allow-oom\nreturn redis.call('DEL', '1')", ""))
+                .isEqualTo(":1\r\n");
+    }
+
+    @Test
     void scriptCompletesFarAboveALoweredMaximum() throws IOException {
         eval("for i = 1, 10 do redis.call('SETRANGE', i, ARGV[1], 'x') end", 8 * MIB);
         client.call("RPUSH", "pending", "job");
