@@ -59,12 +59,11 @@ public final class Shard implements CollectionCursor.Owner {
     private final List<DataTypeStore> families;
     final OperationOutcome replayed = new OperationOutcome();
     private final ShardImageLoader restore;
-    private final ShardMigrationState moves;
-
+    final ShardMigrationState moves;
     /** Counts the changes that open images cannot follow. */
     long replacements;
 
-    /** Repeats the state of the placement, which every command asks for. */
+    /** Follows from the placement and the fence. Every command asks for it. */
     volatile boolean served = true;
 
     private @Nullable Readiness readiness;

@@ -54,6 +54,9 @@ final class ShardMigrationState {
     /** The sequence of the last operation of a move; 0 if there was none, and then images have no item of this. */
     private long step;
 
+    /** Of this node only, so it is in no image. */
+    volatile boolean isFenced;
+
     ShardMigrationState(Shard shard, PagePool pool, CopyOnWriteUnitRegistry units) {
         this.shard = shard;
         this.units = units;
@@ -101,7 +104,18 @@ final class ShardMigrationState {
     private void place(ShardPlacement next) {
         // Whoever finds that the shard is not served asks the placement why.
         placement = next;
-        shard.served = next.state() == ShardPlacement.State.SERVED;
+        shard.served = next.state() == ShardPlacement.State.SERVED && !isFenced;
+    }
+
+    void fence(boolean fenced) {
+        shard.lock();
+        try {
+            isFenced = fenced;
+            place(placement);
+            shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
+        } finally {
+            shard.unlock();
+        }
     }
 
     ShardPlacement placement() {

@@ -50,6 +50,15 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         return shards[index];
     }
 
+    /** While a shard is fenced, it is not served on this node, whatever its placement is. Takes its lock. */
+    public void fence(int index, boolean isFenced) {
+        shard(index).moves.fence(isFenced);
+    }
+
+    public boolean isFenced(int index) {
+        return shard(index).moves.isFenced;
+    }
+
     /**
      * Sets the listener that is notified when something becomes ready. It is called under the shard's lock, so it must
      * be fast.

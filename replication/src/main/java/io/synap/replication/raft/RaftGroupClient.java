@@ -178,6 +178,11 @@ public final class RaftGroupClient {
         return RaftGroup.valueOf(raft.getGroupId(), peers(first));
     }
 
+    /** The id of the Raft group, which each bootstrap chooses anew. It is valid once this server is a member. */
+    public String id() {
+        return raft.getGroupId().getUuid().toString();
+    }
+
     /** Sets the cluster id; the members are not known yet. */
     void setClusterId(RaftGroupId id) {
         raft = RaftGroup.valueOf(id, raft.getPeers());

@@ -359,6 +359,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             }
             try {
                 poller.onElected();
+                groups.onElected(dependencies.config().keepData());
                 int level = poller.levelAtElection();
                 node.featureLevel().confirm(level);
                 node.become(ReplicationRole.PRIMARY);

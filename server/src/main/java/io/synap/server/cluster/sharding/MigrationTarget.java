@@ -87,7 +87,7 @@ final class MigrationTarget {
         long[] step = {ALREADY_MIGRATED};
         writer.commit(1L << index, operations -> {
             if (shard.placement().moves() <= arriving.moves()) {
-                if (shard.isServed()) {
+                if (shard.placement().state() == State.SERVED) {
                     throw new RpcRefusedException("group " + node.groups().self() + " serves shard " + index + " too");
                 }
                 operations.execute(index, new ShardControlOperation.Place(arriving));
@@ -181,8 +181,9 @@ final class MigrationTarget {
     }
 
     /** Serves shards without their data. */
-    Body takeOver(DataInputStream in) throws IOException, InterruptedException {
+    Body takeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
         long shards = in.readLong();
+        List<Integer> lost = ShardGroupRpcCodec.groups(in);
         ShardPlacement served = takenOver(node);
         writer.commit(shards, operations -> {
             for (long rest = shards; rest != 0; rest &= rest - 1) {
@@ -198,6 +199,7 @@ final class MigrationTarget {
             }
         });
         LOG.warn("this group has taken over {} shards without their data", Long.bitCount(shards));
+        fence.settle(lost);
         return Body.NONE;
     }
 

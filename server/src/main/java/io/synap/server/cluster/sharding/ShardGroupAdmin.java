@@ -142,18 +142,15 @@ public final class ShardGroupAdmin {
             if (lost.isEmpty() || isInCutover) {
                 throw ShardMigrationScheduler.stillMoving(each.getKey());
             }
-            abortMigrations(each.getKey(), each.getValue(), lost);
+            call(each.getKey(), ShardMigrationScheduler.ABORT, each.getValue(), lost);
         }
-        long shards = missing;
-        try (ShardLeaderClient client = clients.of(to)) {
-            var _ = client.call(MigrationTarget.TAKE_OVER, out -> out.writeLong(shards));
-        }
-        return Long.bitCount(shards);
+        call(to, MigrationTarget.TAKE_OVER, missing, lost);
+        return Long.bitCount(missing);
     }
 
-    private void abortMigrations(int source, long shards, List<Integer> lost) throws IOException {
-        try (ShardLeaderClient client = clients.of(source)) {
-            var _ = client.call(ShardMigrationScheduler.ABORT, out -> {
+    private void call(int receiver, String kind, long shards, List<Integer> lost) throws IOException {
+        try (ShardLeaderClient client = clients.of(receiver)) {
+            var _ = client.call(kind, out -> {
                 out.writeLong(shards);
                 for (int group : lost) {
                     out.writeInt(group);

@@ -10,6 +10,7 @@ import io.synap.server.core.time.NodeClock;
 import io.synap.server.core.topology.ShardGroupTopology;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -35,6 +36,7 @@ final class ShardGroupPoller {
     private final ShardLeaderClientFactory clients;
     private final TopologyChangeExecutor changes;
     private final ShardMigrationCommitter writer;
+    private final RestoredGroupFence fence;
     private final ShardGroupHints hints;
     private final int group;
 
@@ -42,8 +44,10 @@ final class ShardGroupPoller {
             ShardLeaderClientFactory clients,
             TopologyChangeExecutor changes,
             ShardMigrationCommitter writer,
+            RestoredGroupFence fence,
             ShardGroupHints hints,
             int group) {
+        this.fence = fence;
         this.hints = hints;
         this.writer = writer;
         this.node = clients.node();
@@ -100,6 +104,7 @@ final class ShardGroupPoller {
                         group == ShardGroupTopology.FIRST ? current.withGroupsOf(state.topology()) : current;
                 return next.members().containsKey(group) ? next.with(group, state.members()) : next;
             });
+            fence.settle(List.of(group));
         }
         hints.polled(group, state.revision());
         return isTimeSynced;

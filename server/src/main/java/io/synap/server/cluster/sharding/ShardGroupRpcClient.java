@@ -211,7 +211,8 @@ public final class ShardGroupRpcClient implements ScatterGather {
         for (long rest = shards; rest != 0; rest &= rest - 1) {
             int shard = Long.numberOfTrailingZeros(rest);
             ShardPlacement placement = node.engine().shard(shard).placement();
-            if (placement.state() == ShardPlacement.State.SERVED) {
+            if (placement.state() == ShardPlacement.State.SERVED
+                    && !node.engine().isFenced(shard)) {
                 served.put(shard, placement);
             }
         }

@@ -89,4 +89,13 @@ public final class ShardGroupRpcCodec {
         }
         return runs;
     }
+
+    /** Reads numbers of groups up to the end of a request. */
+    static List<Integer> groups(DataInputStream in) throws IOException {
+        List<Integer> groups = new ArrayList<>();
+        while (in.available() > 0) {
+            groups.add(in.readInt());
+        }
+        return groups;
+    }
 }

@@ -61,6 +61,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
     private final DataNode node;
     private final ShardLeaderClientFactory clients;
     private final ShardMigrationCommitter writer;
+    private final RestoredGroupFence fence;
     private final MigrationTarget migrationTarget;
     private final MigrationFileReceiver files;
     private final ShardMigrationScheduler migrations;
@@ -96,6 +97,11 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.node = clients.node();
         this.clients = clients;
         this.writer = new ShardMigrationCommitter(node);
+        this.fence = new RestoredGroupFence(
+                node,
+                clients.own(),
+                writer,
+                () -> ClusterTopology.of(storedTopology(node)).others());
         this.migrationTarget = new MigrationTarget(node, writer);
         this.files = new MigrationFileReceiver(node, writer);
         this.migrations = new ShardMigrationScheduler(log, writer, clients, threads);
@@ -109,7 +115,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         handlers.put(MigrationTarget.HOLD, migrationTarget::hold);
         handlers.put(MigrationFileReceiver.MISSING, files::missing);
         handlers.put(MigrationFileReceiver.CHUNK, files::receiveChunk);
-        handlers.put(MigrationTarget.TAKE_OVER, migrationTarget::takeOver);
+        handlers.put(MigrationTarget.TAKE_OVER, request -> migrationTarget.takeOver(request, fence));
         handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
         handlers.put(ShardMigrationScheduler.ABORT, migrations::abort);
         handlers.put(TopologyChangeExecutor.ADD, changes::add);
@@ -152,6 +158,11 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         threads.execute(this::run);
     }
 
+    /** Called before this member serves as the leader. See {@link RestoredGroupFence#onElected}. */
+    public void onElected(boolean mayBeRestored) {
+        fence.onElected(mayBeRestored);
+    }
+
     private synchronized void readTopology() {
         String text = storedTopology(node);
         ClusterTopology list = ClusterTopology.of(text);
@@ -172,18 +183,27 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                 for (int group : others) {
                     pollers.computeIfAbsent(
                             group,
-                            same -> threads.submit(
-                                    new ShardGroupPoller(clients, changes, writer, rpcClient.hints(), group)::run));
+                            same -> threads.submit(new ShardGroupPoller(
+                                    clients, changes, writer, fence, rpcClient.hints(), group)::run));
                 }
                 if (node.role() == ReplicationRole.PRIMARY) {
                     resumeMigrations();
                 }
+                updateFence();
                 files.removeAbandoned();
                 long millis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
                 var _ = changed.tryAcquire(millis, TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException | RejectedExecutionException stopping) {
             LOG.debug("the other groups are not watched any more", stopping);
+        }
+    }
+
+    private void updateFence() throws InterruptedException {
+        try {
+            fence.update();
+        } catch (IOException notNow) {
+            LOG.debug("the next round tries again", notNow);
         }
     }
 

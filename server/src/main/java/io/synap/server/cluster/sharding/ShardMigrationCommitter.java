@@ -148,13 +148,17 @@ final class ShardMigrationCommitter {
 
     /** Replaces the list of groups. */
     void storeTopology(ClusterTopology list) throws IOException, InterruptedException {
+        storeRecord(ClusterTopology.RECORD, list.print());
+    }
+
+    void storeRecord(String name, String value) throws IOException, InterruptedException {
         try {
             var _ = node.records()
-                    .put(ClusterTopology.RECORD, Bytes.utf8(list.print()), SystemRecordService.ANY_VERSION)
+                    .put(name, Bytes.utf8(value), SystemRecordService.ANY_VERSION)
                     .toCompletableFuture()
                     .get(COMMIT_NANOS_MAX, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException | SynapException failed) {
-            throw new IOException("the list of groups cannot be changed now", failed);
+            throw new IOException("the list of " + name + " cannot be changed now", failed);
         }
     }
 }

@@ -9,9 +9,8 @@ import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -140,10 +139,7 @@ final class ShardMigrationScheduler {
     /** Serves the shards again that are leaving for lost groups, which never confirm a migration. */
     Body abort(DataInputStream in) throws IOException, InterruptedException {
         long shards = in.readLong();
-        Set<Integer> lost = new HashSet<>();
-        while (in.available() > 0) {
-            lost.add(in.readInt());
-        }
+        List<Integer> lost = ShardGroupRpcCodec.groups(in);
         ensureOnlyMovesTo(lost);
         writer.commit(shards, operations -> {
             for (long rest = shards; rest != 0; rest &= rest - 1) {
@@ -158,7 +154,7 @@ final class ShardMigrationScheduler {
         return Body.NONE;
     }
 
-    private synchronized void ensureOnlyMovesTo(Set<Integer> lost) throws RpcRefusedException {
+    private synchronized void ensureOnlyMovesTo(List<Integer> lost) throws RpcRefusedException {
         Attempt last = attempt;
         if ((last != null && !last.end().isDone() && !lost.contains(last.to()))
                 || IntStream.range(0, HashSlots.SHARDS)

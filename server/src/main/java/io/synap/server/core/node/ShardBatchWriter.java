@@ -134,7 +134,7 @@ public final class ShardBatchWriter {
     public long lockServed() {
         long shards = node.groups().served();
         access.lockAny(shards);
-        if (shards == node.groups().served() && !node.groups().isAnyLeaving()) {
+        if (shards == node.groups().served() && !node.groups().isAnySuspended()) {
             return shards;
         }
         access.commit();

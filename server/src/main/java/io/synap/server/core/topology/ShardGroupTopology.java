@@ -234,13 +234,19 @@ public final class ShardGroupTopology {
         return ~remoteShards.get();
     }
 
-    public boolean isAnyLeaving() {
+    /** Whether this group has a shard that it does not serve, because it is leaving or fenced. */
+    public boolean isAnySuspended() {
         for (long rest = remoteShards.get(); rest != 0; rest &= rest - 1) {
-            if (engine.shard(Long.numberOfTrailingZeros(rest)).placement().state() == State.LEAVING) {
+            if (isSuspended(Long.numberOfTrailingZeros(rest))) {
                 return true;
             }
         }
         return false;
+    }
+
+    private boolean isSuspended(int shard) {
+        State state = engine.shard(shard).placement().state();
+        return state == State.LEAVING || (state == State.SERVED && engine.isFenced(shard));
     }
 
     /** Whether this node serves all shards. */
@@ -248,9 +254,9 @@ public final class ShardGroupTopology {
         return remoteShards.get() == 0;
     }
 
-    /** Whether a shard leaves, and requests for it should still wait until the other group serves it. */
+    /** Whether a shard is leaving or fenced, and requests for it should still wait until a group serves it. */
     public boolean isAwaited(int shard) {
-        return engine.shard(shard).placement().state() == State.LEAVING
+        return isSuspended(shard)
                 && System.nanoTime() - placedNanos.get(shard)
                         < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
     }
@@ -270,6 +276,12 @@ public final class ShardGroupTopology {
             State state = engine.shard(shard).placement().state();
             if (state == State.LEAVING) {
                 return ShardNotServedException.moving(shard);
+            }
+            if (state == State.SERVED && engine.isFenced(shard)) {
+                return new ShardNotServedException(
+                        shard,
+                        ErrorCode.SHARD_MOVING,
+                        "group " + self + " was restored, and waits until the other groups have answered; retry later");
             }
             int its = state == State.SERVED ? self : owner(shard);
             apart |= owner != 0 && its != owner;
