@@ -145,7 +145,8 @@ exercise() {
 # Without the profiles from this load, a server answers requests at a fraction of its speed for its first seconds.
 exercise_under_load() {
     exercise "$@"
-    "$java_home/bin/java" -XX:TieredStopAtLevel=1 -Xmx64m -cp "$server_jar" io.synap.server.cli.TrainingLoadMain "$@"
+    "$java_home/bin/java" -XX:TieredStopAtLevel=1 -Xmx64m -cp "$server_jar" io.synap.server.cli.TrainingLoadMain "$@" ||
+        : # As in a container without memory for a second JVM. A cache without these profiles still shortens the start.
 }
 
 # Runs one program with commands to the server, whose cache is for all commands but the server itself.

@@ -24,8 +24,11 @@ final class FirstAccountTest {
     @BeforeEach
     void start() throws IOException {
         server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
-        server.accounts()
-                .onAuthRequired(() -> mayReply.orTimeout(30, TimeUnit.SECONDS).join());
+        TestServer.node(server).records().onChange(_ -> {
+            if (server.accounts().directory().requiresAuth()) {
+                var _ = mayReply.orTimeout(30, TimeUnit.SECONDS).join();
+            }
+        });
     }
 
     @AfterEach
