@@ -25,7 +25,7 @@ final class FirstAccountTest {
     void start() throws IOException {
         server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
         TestServer.node(server).records().onChange(_ -> {
-            if (server.accounts().directory().requiresAuth()) {
+            if (server.accounts().exist()) {
                 var _ = mayReply.orTimeout(30, TimeUnit.SECONDS).join();
             }
         });
