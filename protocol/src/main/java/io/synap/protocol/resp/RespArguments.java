@@ -103,7 +103,8 @@ public final class RespArguments {
         if (copiedBytes > COPIED_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the names, patterns and options of a command can take " + COPIED_BYTES_MAX + " bytes of the heap");
+                    "the names, patterns and options of a command can take " + COPIED_BYTES_MAX
+                            + " bytes of the heap (1/16 of -Xmx, at most 16 MiB)");
         }
     }
 

@@ -179,6 +179,7 @@ class RespParserTest {
     private static List<String> arguments(RespParser parser) {
         List<String> arguments = new ArrayList<>();
         for (int i = 0; i < parser.arguments().count(); i++) {
+            parser.arguments().resetCopies();
             arguments.add(parser.arguments().latin1(i));
         }
         return arguments;
