@@ -73,7 +73,7 @@ public final class DataNode {
     private final FeatureLevel featureLevel = new FeatureLevel(records);
     private final NodeHistory history = new NodeHistory(this);
     private final NodeRoleState role = new NodeRoleState();
-    /** The last log position of each shard; guarded by the shard's lock. */
+    /** The last log position of each shard; written under the shard's lock. */
     private final long[] appendedPositions = new long[HashSlots.SHARDS * STRIDE];
 
     private final List<ServingListener> servingListeners = new CopyOnWriteArrayList<>();

@@ -164,14 +164,18 @@ public final class ShardAccessor {
 
     /** Gives an operation its event, and the database if it is one on keys or rooms. */
     void stamp(long operation) {
-        if (event != null) {
-            event.writeTo(operation);
-            event = null;
-        }
+        stampEvent(operation);
         if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
         ensureLevel(operation);
+    }
+
+    private void stampEvent(long operation) {
+        if (event != null) {
+            event.writeTo(operation);
+            event = null;
+        }
     }
 
     void ensureLevel(long operation) {
@@ -719,6 +723,8 @@ public final class ShardAccessor {
      * @throws SynapException OUT_OF_MEMORY if it does not fit, or as {@link DataNode#refusal}; then nothing has changed
      */
     public OperationOutcome write(long operation, OperationResultSink sink) {
+        // Before a refusal, after which the next operation would get the event.
+        stampEvent(operation);
         node.ensureServing();
         ensureLogSpace();
         int index = DataNode.shardIndex(operation);
@@ -925,15 +931,11 @@ public final class ShardAccessor {
 
     /**
      * Counts all writes to a shard so far as those of this accessor, because another thread has made them for its
-     * client.
+     * client. They must happen before this call. It takes no lock, so it cannot fail after they were executed.
      */
     public void adoptWrites(int shard) {
-        lockAny(1L << shard);
-        try {
-            progress.wroteBefore(shard);
-        } finally {
-            commit();
-        }
+        progress.wroteBefore(shard);
+        progress.observe(shard);
     }
 
     /** As {@link #lastWrite}, and requests a sync of the log under every fsync policy. */

@@ -119,6 +119,8 @@ final class HttpRequestDispatcher {
             replies.abandon(exchange);
             return;
         }
+        // Other requests have used it during a slow login.
+        out.clear();
         try {
             if (refusal != null && !node.isBehindLeader()) {
                 // An allowed page can read why it is refused.

@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
@@ -9,8 +10,12 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.OperationWriter;
 import io.synap.server.core.limit.TransactionSizeLimit;
+import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KvService;
 import java.nio.charset.StandardCharsets;
@@ -87,6 +92,34 @@ final class ShardTransactionTest {
                 own.access.commit();
             }
         }
+    }
+
+    @Test
+    void writesAreAdoptedWhileAScriptHoldsTheirShard() {
+        Client script = new Client();
+        script.access.begin(1L, true);
+        ShardTransaction paused = script.access.pause();
+        client.access.coalesceWakeUpsOn(THREADS);
+
+        assertThatNoException().isThrownBy(() -> client.access.adoptWrites(0));
+
+        script.access.resume(paused);
+        script.access.commit();
+    }
+
+    @Test
+    void theEventOfARefusedWriteDoesNotPassToTheNextOne() {
+        OperationWriter refused = new OperationWriter().begin(OperationType.SET, Bytes.utf8("a"));
+        OperationWriter next = new OperationWriter().begin(OperationType.SET, Bytes.utf8("b"));
+        engine.fence(Long.numberOfTrailingZeros(shard("a")), true);
+        client.access.event(KeyspaceEventType.LPUSH);
+        assertThatThrownBy(() -> client.access.write(refused.end(), ShardAccessor.noSink()))
+                .isInstanceOf(SynapException.class);
+
+        assertThat(client.access.write(next.end(), ShardAccessor.noSink()).applied())
+                .isTrue();
+
+        assertThat(KeyspaceEventType.of(next.end())).isNull();
     }
 
     @Test
