@@ -13,6 +13,7 @@ public final class ConnectionBufferBudget {
 
     private final long bytesMax;
     private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong reservedForIdle = new AtomicLong();
 
     public ConnectionBufferBudget(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -20,6 +21,19 @@ public final class ConnectionBufferBudget {
 
     public void changed(long bytes) {
         taken.addAndGet(bytes);
+    }
+
+    /**
+     * Reserves memory that a connection can keep while it is idle; false if there is not enough. Waiting does not free such memory, so
+     * it is at most a quarter. Its use is still counted with {@link #changed}.
+     */
+    public boolean reserveForIdle(long bytes) {
+        long max = bytesMax / 4;
+        return reservedForIdle.getAndUpdate(now -> now + bytes <= max ? now + bytes : now) + bytes <= max;
+    }
+
+    public void releaseForIdle(long bytes) {
+        reservedForIdle.addAndGet(-bytes);
     }
 
     public long taken() {

@@ -1,6 +1,7 @@
 package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
+import io.synap.server.core.limit.ConnectionBufferBudget;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -10,10 +11,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The compression that a client and the server have negotiated (RFC 7692, permessage-deflate), with the window of the
  * client's messages. Confined to its event loop.
+ *
+ * <p>When the budget has no memory for a further window of the largest size, a client must use a small one or none. A client that offers
+ * neither gets no compression: some fail the handshake if the server answers with a parameter that they have not offered.
  */
 final class PerMessageDeflate {
     static final int WINDOW_BITS_MAX = 15;
     private static final int WINDOW_BITS_MIN = 8;
+    private static final int SMALL_WINDOW_BITS = 10;
     private static final int WINDOW_BYTES = 1 << WINDOW_BITS_MAX;
     private static final String NAME = "permessage-deflate";
     private static final String SERVER_NO_CONTEXT = "server_no_context_takeover";
@@ -26,6 +31,10 @@ final class PerMessageDeflate {
     private final int windowBits;
     private final boolean clientContext;
     private byte[] window = NOTHING;
+    /** 0 unless the server limits the client's window. */
+    private int clientWindowBits;
+    /** Null unless a window of the largest size is reserved there. */
+    private @Nullable ConnectionBufferBudget reserved;
 
     private PerMessageDeflate(WebSocketCompressor deflate, int windowBits, boolean clientContext) {
         this.deflate = deflate;
@@ -38,10 +47,11 @@ final class PerMessageDeflate {
      *
      * @param offers the values of {@code Sec-WebSocket-Extensions}
      */
-    static @Nullable PerMessageDeflate accept(List<String> offers, WebSocketCompressor deflate) {
+    static @Nullable PerMessageDeflate accept(
+            List<String> offers, WebSocketCompressor deflate, ConnectionBufferBudget budget) {
         for (String header : offers) {
             for (String offer : header.split(",", -1)) {
-                PerMessageDeflate accepted = acceptOne(offer, deflate);
+                PerMessageDeflate accepted = acceptOne(offer, deflate, budget);
                 if (accepted != null) {
                     return accepted;
                 }
@@ -50,13 +60,15 @@ final class PerMessageDeflate {
         return null;
     }
 
-    private static @Nullable PerMessageDeflate acceptOne(String offer, WebSocketCompressor deflate) {
+    private static @Nullable PerMessageDeflate acceptOne(
+            String offer, WebSocketCompressor deflate, ConnectionBufferBudget budget) {
         String[] parts = offer.split(";", -1);
         if (!parts[0].strip().equalsIgnoreCase(NAME)) {
             return null;
         }
         Set<String> seen = new HashSet<>();
         int bits = WINDOW_BITS_MAX;
+        int clientBits = 0;
         boolean context = true;
         for (int i = 1; i < parts.length; i++) {
             int equals = parts[i].indexOf('=');
@@ -74,10 +86,32 @@ final class PerMessageDeflate {
             }
             if (name.equals(SERVER_WINDOW)) {
                 bits = Integer.parseInt(value);
+            } else if (name.equals(CLIENT_WINDOW)) {
+                clientBits = equals < 0 ? WINDOW_BITS_MAX : Integer.parseInt(value);
             }
             context &= !name.equals(CLIENT_NO_CONTEXT);
         }
-        return new PerMessageDeflate(deflate, bits, context);
+        PerMessageDeflate accepted = new PerMessageDeflate(deflate, bits, context);
+        return !context || accepted.chooseWindow(budget, clientBits) ? accepted : null;
+    }
+
+    /** @param offeredBits 0 if the client cannot limit its window */
+    private boolean chooseWindow(ConnectionBufferBudget budget, int offeredBits) {
+        if (budget.reserveForIdle(WINDOW_BYTES)) {
+            reserved = budget;
+            return true;
+        }
+        clientWindowBits = Math.min(offeredBits, SMALL_WINDOW_BITS);
+        return offeredBits != 0;
+    }
+
+    /** No further message of the client is decompressed. Further calls do nothing. */
+    void releaseWindow() {
+        window = NOTHING;
+        if (reserved != null) {
+            reserved.releaseForIdle(WINDOW_BYTES);
+            reserved = null;
+        }
     }
 
     private static String unquoted(String value) {
@@ -104,6 +138,9 @@ final class PerMessageDeflate {
         if (windowBits < WINDOW_BITS_MAX) {
             answer.append("; " + SERVER_WINDOW + "=").append(windowBits);
         }
+        if (clientWindowBits != 0) {
+            answer.append("; " + CLIENT_WINDOW + "=").append(clientWindowBits);
+        }
         if (!clientContext) {
             answer.append("; " + CLIENT_NO_CONTEXT);
         }
@@ -118,7 +155,8 @@ final class PerMessageDeflate {
     byte[] inflate(byte[] message, int bytesMax) {
         byte[] expanded = deflate.inflate(message, window, bytesMax);
         if (clientContext) {
-            window = slide(window, expanded, expanded.length);
+            window = slide(
+                    window, expanded, expanded.length, clientWindowBits == 0 ? WINDOW_BYTES : 1 << SMALL_WINDOW_BITS);
         }
         return expanded;
     }
@@ -129,13 +167,17 @@ final class PerMessageDeflate {
 
     /** The last 32 KiB of a window and the text that follows it. */
     static byte[] slide(byte[] window, byte[] next, int length) {
+        return slide(window, next, length, WINDOW_BYTES);
+    }
+
+    private static byte[] slide(byte[] window, byte[] next, int length, int bytesMax) {
         if (length == 0) {
             return window;
         }
-        if (length >= WINDOW_BYTES) {
-            return Arrays.copyOfRange(next, length - WINDOW_BYTES, length);
+        if (length >= bytesMax) {
+            return Arrays.copyOfRange(next, length - bytesMax, length);
         }
-        int kept = Math.min(window.length, WINDOW_BYTES - length);
+        int kept = Math.min(window.length, bytesMax - length);
         byte[] slid = new byte[kept + length];
         System.arraycopy(window, window.length - kept, slid, 0, kept);
         System.arraycopy(next, 0, slid, kept, length);

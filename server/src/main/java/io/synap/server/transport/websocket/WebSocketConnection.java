@@ -314,7 +314,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         if (disconnected) {
             return;
         }
-
         output.endTurn();
         closing.finish();
         checkBuffers();
@@ -431,6 +430,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
 
     /** Cancels everything that is done for the client. */
     private void cancelAll() {
+        reader.discardMessages();
         session.close();
         closePathSubscription();
         events.clear();

@@ -150,7 +150,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         SubprotocolCodec chosen =
                 WebSocketOpeningHandshake.subprotocol(exchange.request().headers(), codecs);
         PerMessageDeflate deflation = settings.compression()
-                ? PerMessageDeflate.accept(exchange.request().headers().getAll("sec-websocket-extensions"), deflate())
+                ? PerMessageDeflate.accept(
+                        exchange.request().headers().getAll("sec-websocket-extensions"), deflate(), budget)
                 : null;
         byte[] response = WebSocketOpeningHandshake.response(
                 accept, chosen == null ? null : chosen.subprotocol(), deflation == null ? null : deflation.answer());

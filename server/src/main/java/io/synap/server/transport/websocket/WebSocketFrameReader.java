@@ -58,6 +58,7 @@ final class WebSocketFrameReader {
     private byte[] content = NOTHING;
     private int size;
     private int text = Utf8.ACCEPT;
+    private boolean discards;
 
     /** @param deflation null when messages may not be compressed */
     WebSocketFrameReader(int messageBytesMax, @Nullable PerMessageDeflate deflation) {
@@ -68,6 +69,16 @@ final class WebSocketFrameReader {
     /** The buffered bytes of an incomplete message. */
     int heldBytes() {
         return content.length;
+    }
+
+    /** Drops the incomplete message and all later ones, because the connection closes. Control frames are still read. */
+    void discardMessages() {
+        discards = true;
+        content = NOTHING;
+        size = 0;
+        if (deflation != null) {
+            deflation.releaseWindow();
+        }
     }
 
     /**
@@ -205,9 +216,11 @@ final class WebSocketFrameReader {
     /** Makes room for the available bytes, and for some of the announced ones. */
     private void reserve(int readable) {
         int needed = size + Math.min(left, Math.max(readable, 1));
-        if (needed > content.length) {
+        if (needed > content.length && !discards) {
             int doubled = (int) Math.min(messageBytesMax, Math.max(content.length * 2L, PREALLOCATED_BYTES));
-            content = Arrays.copyOf(content, Math.max(needed, Math.min(size + left, doubled)));
+            // Only the last fragment tells the length. An exact size for each would copy the message as often.
+            boolean isLast = (first & WebSocketFrameHeader.FIN) != 0;
+            content = Arrays.copyOf(content, Math.max(needed, isLast ? Math.min(size + left, doubled) : doubled));
         }
     }
 
@@ -220,6 +233,8 @@ final class WebSocketFrameReader {
                 int at = control.length - left;
                 in.readBytes(control, at, length);
                 unmask(control, at, at + length);
+            } else if (discards) {
+                in.skipBytes(length);
             } else {
                 reserve(length);
                 in.readBytes(content, size, length);
@@ -295,6 +310,9 @@ final class WebSocketFrameReader {
         content = NOTHING;
         size = 0;
         opcode = NO_MESSAGE;
+        if (discards) {
+            return;
+        }
         if (inflating != null) {
             whole = inflating.inflate(whole, messageBytesMax);
             text = binary ? Utf8.ACCEPT : Utf8.check(Utf8.ACCEPT, whole, 0, whole.length);
