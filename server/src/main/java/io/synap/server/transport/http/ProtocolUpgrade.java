@@ -133,7 +133,7 @@ public final class ProtocolUpgrade {
         exchange.upgraded();
         // The decoder is removed last: it forwards the data that it has read after the request.
         pipeline.remove(decoder);
-        HalfCloseHandler.allow(context.channel(), false);
+        HalfCloseHandler.allow(context.channel(), handler instanceof HalfCloseHandler);
         if (exchange.connection.isInputEnded()) {
             var _ = context.close();
         }

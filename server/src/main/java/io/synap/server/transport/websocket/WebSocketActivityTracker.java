@@ -3,7 +3,6 @@ package io.synap.server.transport.websocket;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ConnectionAuthState;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */
@@ -98,12 +97,15 @@ final class WebSocketActivityTracker {
 
     /** Why the client loses its connection: it has not authenticated in time, or other permissions allowed its work. Null for neither. */
     @Nullable
-    String lostAuthorization(ConnectionAuthState client, long now, BooleanSupplier hasWork) {
+    String lostAuthorization(ConnectionAuthState client, long now, WebSocketCommandPipeline commands) {
+        if (commands.onlyChangesAccounts()) {
+            return null;
+        }
         boolean changed = client.hasChanged();
         if (!client.identity().isValid() && (changed || now - openedNanos > LOGIN_NANOS_MAX)) {
             return "the client is not authenticated";
         }
-        return changed && hasWork.getAsBoolean() ? "the permissions of the client have changed" : null;
+        return changed && commands.hasAuthorizedWork() ? "the permissions of the client have changed" : null;
     }
 
     /** Whether a ping is due. The caller must then send it. */

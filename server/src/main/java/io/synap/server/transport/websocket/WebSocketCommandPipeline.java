@@ -385,9 +385,9 @@ final class WebSocketCommandPipeline {
         return deferred;
     }
 
-    /** Whether a command has been let in but is not answered yet, such as one that waits for a message. A login does not count. */
-    boolean hasDeferred() {
-        return deferred != null && deferred.hasOtherThanLogin();
+    /** Whether there is a subscription, or a command that was let in but is not answered yet. A login does not count. */
+    boolean hasAuthorizedWork() {
+        return connection.subscriptions() > 0 || (deferred != null && deferred.hasOtherThanLogin());
     }
 
     /** Whether the connection has no work but changes of accounts, which are answered even if they end its permissions. */

@@ -2,7 +2,6 @@ package io.synap.server.transport.websocket;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.ApiDialect;
@@ -14,6 +13,7 @@ import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionRegistry;
 import io.synap.server.core.dispatch.SubscriptionRoute;
 import io.synap.server.core.hook.HookClient;
+import io.synap.server.core.socket.HalfCloseHandler;
 import io.synap.server.transport.http.HttpServerExchange;
 import io.synap.server.transport.http.ProtocolUpgrade;
 import io.synap.server.transport.http.ShardGroupConnector;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * One client's WebSocket: reads messages, executes their commands, and stops reading when too much is pending. Confined
  * to its event loop, except where noted. While it is idle it holds no buffer.
  */
-final class WebSocketConnection extends ChannelInboundHandlerAdapter implements WebSocketFrameReader.Receiver {
+final class WebSocketConnection extends HalfCloseHandler implements WebSocketFrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
 
     /** The overhead of a message that another group forwards. */
@@ -189,6 +189,12 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
     @Override
     public void channelReadComplete(ChannelHandlerContext own) {
         loop.readComplete(this);
+    }
+
+    @Override
+    protected void inputEnded() {
+        endTurn();
+        var _ = context.close();
     }
 
     @Override
@@ -365,9 +371,7 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
             closing.checkTimeout(now);
             return;
         }
-        String refusal = commands.onlyChangesAccounts()
-                ? null
-                : activity.lostAuthorization(upgrade.client(), now, this::hasAuthorizedWork);
+        String refusal = activity.lostAuthorization(upgrade.client(), now, commands);
         if (refusal != null) {
             close(CloseCode.UNAUTHENTICATED, refusal);
             return;
@@ -386,10 +390,6 @@ final class WebSocketConnection extends ChannelInboundHandlerAdapter implements 
         } else if (activity.isIdle(now)) {
             close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");
         }
-    }
-
-    private boolean hasAuthorizedWork() {
-        return subscriptions() > 0 || commands.hasDeferred();
     }
 
     // Closing.

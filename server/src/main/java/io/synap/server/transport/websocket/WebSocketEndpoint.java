@@ -311,7 +311,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     /** Ends the turn of a connection that was read, together with those of the others that were ready. */
     void readComplete(WebSocketConnection connection) {
         if (connection.isClosing() || connection.isClosed()) {
-            // The end of its input can follow at once, and would close the channel before the close frame is sent.
+            // A reset can follow at once, and would close the channel before the close frame is sent.
             connection.endTurn();
         } else {
             flushes.add(connection, System.nanoTime());

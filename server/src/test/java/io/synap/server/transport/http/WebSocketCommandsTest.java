@@ -51,6 +51,20 @@ final class WebSocketCommandsTest {
         }
     }
 
+    /** The end of the input often arrives in the same read as the command. */
+    @Test
+    void aCommandBeforeAHalfCloseIsAnswered() throws IOException {
+        try (HttpServerFixture server = new HttpServerFixture(USUAL)) {
+            for (int i = 1; i <= 50; i++) {
+                try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
+                    client.command("kv.incr", "{'key':'n'}").finish();
+
+                    assertThat(client.readText()).contains("'success':true");
+                }
+            }
+        }
+    }
+
     @Test
     void whatIsNoCommandIsToldSoAndTheConnectionStays() throws IOException {
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
