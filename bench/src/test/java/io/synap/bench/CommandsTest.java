@@ -34,7 +34,7 @@ class CommandsTest {
     void kvAlsoHasTheRowsOfTheOtherSuitesOfKeys() {
         assertThat(refusal("kv", "--alone", "--rows", "p3"))
                 .contains(
-                        "stores, latency, http, bare, first-seconds, monitor, growth, restart, snapshot, collections]");
+                        "latency, http, bare, first-seconds, monitor, growth, restart, snapshot, stalls, collections]");
     }
 
     @Test
