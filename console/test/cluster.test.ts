@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo } from 'node:net';
+import { connect, createServer } from 'node:net';
 import type { Page } from 'playwright-core';
 import { Synap, type SynapError } from 'synap-client';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
@@ -9,11 +9,20 @@ const NAMES = ['n1', 'n2', 'n3'];
 const ACCOUNT = { username: 'root', password: 'correct horse' };
 const LONG = { timeout: 90_000, interval: 200 };
 
+/** They lie below the ephemeral range, so the kernel assigns them to no other socket before the members start. */
 async function freePorts(count: number): Promise<number[]> {
-  const listeners = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(listeners.map((listener) => once(listener, 'listening')));
-  const ports = listeners.map((listener) => (listener.address() as AddressInfo).port);
-  await Promise.all(listeners.map((listener) => once(listener.close(), 'close')));
+  const ports: number[] = [];
+  for (let port = 19_000; ports.length < count; port++) {
+    const listener = createServer().listen(port, '127.0.0.1');
+    try {
+      await once(listener, 'listening');
+    } catch (failure) {
+      if ((failure as NodeJS.ErrnoException).code === 'EADDRINUSE') continue;
+      throw failure;
+    }
+    await once(listener.close(), 'close');
+    ports.push(port);
+  }
   return ports;
 }
 

@@ -353,6 +353,10 @@ final class ResumableSubscription implements Feed {
             sendClose(where, as);
         } else if (was != State.OPENING) {
             closed.complete(null);
+        } else if (where != null) {
+            // So that it precedes the caller's next command. It can overtake a slow opening, whose answer therefore
+            // closes it again.
+            tell(where, CLOSE, Arguments.none().text("subscription", as), RETRY_NANOS_MIN, _ -> {});
         }
     }
 

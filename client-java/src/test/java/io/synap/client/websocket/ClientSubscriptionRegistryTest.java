@@ -270,6 +270,31 @@ final class ClientSubscriptionRegistryTest {
         }
     }
 
+    /** Otherwise a message that the caller publishes next would be leased to it. */
+    @Test
+    void theCloseDoesNotWaitForTheAnswerToTheOpening() throws Exception {
+        BlockingQueue<CapturedRequest> requests = new LinkedBlockingQueue<>(10);
+        Script script = wire -> {
+            wire.performHandshake();
+            CapturedRequest opening = wire.next();
+            requests.add(opening);
+            CapturedRequest closing = wire.next();
+            requests.add(closing);
+            wire.answerSubscription(opening.id());
+            wire.answer(closing.id());
+            wire.answerAll();
+        };
+        try (ScriptedServer server = new ScriptedServer(script);
+                WebSocketTransport client = TransportFixtures.of(server)) {
+            Feed feed = client.open(ROOM, new Heard());
+            var _ = requests.take();
+
+            feed.close().toCompletableFuture().get(30, TimeUnit.SECONDS);
+
+            assertThat(requests.take().command()).isEqualTo("subscription.close");
+        }
+    }
+
     @Test
     void aSubscriptionClosedWhileOpeningIsClosedAtTheServerToo() throws Exception {
         CountDownLatch closed = new CountDownLatch(1);
