@@ -9,9 +9,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /**
- * The load under which the launcher records the AOT cache: reads and writes of keys over HTTP, WebSocket and RESP, without a pipeline.
+ * The load under which the launcher records the AOT cache: reads and writes of keys over HTTP, WebSocket and RESP, and pipelines
+ * of other commands, without which the compiler would treat those as rare.
  * Only methods that reach the optimizing compiler get a profile, which takes more requests than a shell script can send. Confined to
  * the main thread.
  */
@@ -20,6 +22,21 @@ public final class TrainingLoadMain {
     private static final int ROUNDS = 10_000;
     /** Each connection is opened again after this many requests, so that the profiles contain that too. */
     private static final int ROUNDS_PER_CONNECTION = 500;
+
+    private static final int PIPELINE = 16;
+    private static final int NUMBERS = 50_000;
+    private static final String[] PIPELINED = {
+        "SET training:# " + "v".repeat(64),
+        "GET training:#",
+        "INCR training:counter:#",
+        "HSET training:hash field:# value",
+        "HSET training:user:# name value",
+        "SADD training:set member:#",
+        "ZADD training:sorted # member:#",
+        "LPUSH training:list value",
+        "LPUSH training:list #",
+        "RPOP training:list"
+    };
 
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final String KEY = "training:key";
@@ -35,7 +52,9 @@ public final class TrainingLoadMain {
     private enum Protocol {
         HTTP,
         WEBSOCKET,
-        RESP
+        RESP,
+        /** Sends each of its requests {@link #PIPELINE} times at once, with a number in place of #. */
+        PIPELINED_RESP
     }
 
     /** Sends its requests in a cycle. The first one is a write. */
@@ -49,12 +68,13 @@ public final class TrainingLoadMain {
     }
 
     /**
-     * Returns the number of requests.
+     * Returns the number of requests; a pipeline counts as one.
      *
      * @throws IOException also if a request is refused
      */
     static long run(int httpPort, int respPort, int rounds) throws IOException {
         long requests = 0;
+        SplittableRandom random = new SplittableRandom(1);
         for (int done = 0; done < rounds; done += ROUNDS_PER_CONNECTION) {
             List<Connection> connections = new ArrayList<>();
             try {
@@ -63,7 +83,9 @@ public final class TrainingLoadMain {
                 }
                 for (int round = 0; round < Math.min(ROUNDS_PER_CONNECTION, rounds - done); round++) {
                     for (Connection each : connections) {
-                        send(each, each.requests().get(round % each.requests().size()));
+                        String request =
+                                each.requests().get(round % each.requests().size());
+                        send(each, each.protocol() == Protocol.PIPELINED_RESP ? pipeline(request, random) : request);
                     }
                     for (Connection each : connections) {
                         readReply(each);
@@ -92,6 +114,7 @@ public final class TrainingLoadMain {
                 http("POST /api/v1/command", JSON, SET),
                 http("POST /api/v1/command", JSON, GET)));
         opened.add(open(Protocol.RESP, respPort, resp("SET", KEY, VALUE), resp("GET", KEY)));
+        opened.add(open(Protocol.PIPELINED_RESP, respPort, PIPELINED));
         opened.add(open(Protocol.WEBSOCKET, httpPort, frame(SET), frame(GET), frame(GET)));
         send(opened.getLast(), http("GET /ws", UPGRADE, ""));
         readResponse(opened.getLast().in(), "101");
@@ -118,6 +141,15 @@ public final class TrainingLoadMain {
         return request.toString();
     }
 
+    private static String pipeline(String command, SplittableRandom random) {
+        StringBuilder requests = new StringBuilder();
+        for (int i = 0; i < PIPELINE; i++) {
+            requests.append(resp(command.replace("#", Integer.toString(random.nextInt(NUMBERS)))
+                    .split(" ", -1)));
+        }
+        return requests.toString();
+    }
+
     /** A text frame of less than 126 bytes, with a mask of zeros. */
     private static String frame(String text) {
         return "\u0081" + (char) (0x80 | text.length()) + "\0\0\0\0" + text;
@@ -132,13 +164,20 @@ public final class TrainingLoadMain {
         switch (connection.protocol()) {
             case HTTP -> readResponse(in, "20");
             case WEBSOCKET -> readFrame(in);
-            case RESP -> {
-                String line = readLine(in);
-                require(!line.startsWith("-"), line);
-                if (line.startsWith("$")) {
-                    in.skipNBytes(Integer.parseInt(line.substring(1)) + 2L);
+            case RESP -> readRespReply(in);
+            case PIPELINED_RESP -> {
+                for (int i = 0; i < PIPELINE; i++) {
+                    readRespReply(in);
                 }
             }
+        }
+    }
+
+    private static void readRespReply(DataInputStream in) throws IOException {
+        String line = readLine(in);
+        require(!line.startsWith("-"), line);
+        if (line.startsWith("$") && !line.equals("$-1")) {
+            in.skipNBytes(Integer.parseInt(line.substring(1)) + 2L);
         }
     }
 

@@ -12,8 +12,8 @@ final class TrainingLoadTest {
     void theServerAcceptsEveryRequestOfTheTraining() throws Exception {
         SynapServer server = TestServer.start("persistence.enabled=false");
         try {
-            assertThat(TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 4))
-                    .isEqualTo(4 * 16);
+            assertThat(TrainingLoadMain.run(TestServer.httpPort(server), server.respPort(), 10))
+                    .isEqualTo(10 * 20);
         } finally {
             server.close();
         }
