@@ -14,7 +14,7 @@ public enum BenchmarkSuite {
         - **p64**, **p16** and **p1** name the pipeline depth, and have no persistence. In **aof** all servers fsync each
           second, in **always** before each reply.
         - Redis runs with `--save ''`, so that it takes no snapshots, and with `--appendonly` as the row says.
-        - **memory**: `VmRSS` without persistence, after the same five million SETs. Heap and pauses are from the JVM's
+        - **memory**: `VmRSS` without persistence, after the same number of SETs. Heap and pauses are from the JVM's
           unified log. Pauses are those during the mixed load: 80 % GET, 20 % SET, eight connections, pipeline 16, as
           fast as the server answers.
         - **stores** has one generator for all servers, also for those with another protocol: eight blocking connections
@@ -180,7 +180,7 @@ public enum BenchmarkSuite {
           load from 50 connections. Two processes differ by some percent even if
           their settings are the same. The rate limit is never reached, and the spans go to a collector that drops them.
         - **lists**: the median time of a request whose work grows with the number of queues, patterns or projects.
-        - **idle**: empty servers with persistence and without requests, from 8 seconds after their start.
+        - **idle**: empty servers with persistence and without requests, from 16 seconds after their start.
         """),
     WEBSOCKET("Benchmarks: WebSockets", """
         - The server runs on the same machine as the generator, with default settings except for ports and, for idle
