@@ -21,7 +21,7 @@ final class SubscriptionResumePosition {
     /** The changes since the cursor. Only the last change of an operation has one, so a resume repeats the others. */
     private long changesAfterCursor;
 
-    /** How many of them the server has still to repeat. */
+    /** The number of those changes that the server will redeliver after a resume. */
     private long repeats;
 
     SubscriptionResumePosition(Optional<String> cursor) {

@@ -178,7 +178,7 @@ public final class RaftGroupClient {
         return RaftGroup.valueOf(raft.getGroupId(), peers(first));
     }
 
-    /** The id of the Raft group, which each bootstrap chooses anew. It is valid once this server is a member. */
+    /** The id of the Raft group, which each bootstrap generates. It is valid once this server is a member. */
     public String id() {
         return raft.getGroupId().getUuid().toString();
     }

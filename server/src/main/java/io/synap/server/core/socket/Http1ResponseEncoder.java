@@ -26,7 +26,7 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     /** Vert.x removes the encoder by this name when a connection switches to another protocol. */
     private static final String NAME = "httpEncoder";
 
-    /** What the encoders of one event loop share. Confined to it. */
+    /** The flush queue and the header buffer of one event loop. Confined to that loop. */
     public static final class Shared {
         private final ReplyFlushQueue<Http1ResponseEncoder> flushes;
         /** It grows to the longest head, which the limits of request headers bound. */

@@ -52,7 +52,7 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         return new SharedTopic(name, State.DELETING, partitions, createdMillis, id, settings);
     }
 
-    /** What the groups keep of a deleted topic. The id is not enough: a later topic that a deletion spares inherits it. */
+    /** The tombstone of a deleted topic. The id is not enough: a later topic that a deletion spares inherits it. */
     public long tombstone() {
         return id + createdMillis;
     }

@@ -89,12 +89,13 @@ public final class CollectionAccessor {
 
     /** As {@link #open(RespCommandContext, int, ValueType)}, for a command that only reads: an absent key counts as a miss. */
     public CollectionCursor read(RespCommandContext request, int key, ValueType type) {
-        long entry = request.access().findLocked(request.key(key), request.length(key), type);
+        int shard = HashSlots.shardOf(request.key(key), request.length(key));
+        long entry = request.access().findLocked(shard, request.address(key), request.length(key), type);
         if (entry == 0) {
             request.missed();
             request.access().missed(request.address(key), request.length(key));
         }
-        return open(request, key, entry);
+        return openAt(request.access(), shard, entry);
     }
 
     /** Adds the arguments from this one on as members to the operation that has been started, and ends it. */
