@@ -2,10 +2,10 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Finds the intervals in which events are much more frequent than before. It is a scan statistic: the likelihood ratio of two Poisson
@@ -75,7 +75,6 @@ final class RateRiseScan {
         taken = new int[size + 1];
         for (int i = 0; i < size; i++) {
             Cell cell = events.cells.get(i);
-            earlier[i + 1] = earlier[i] + (double) cell.count();
             starts[0][i] = (double) (cell.first() - startMillis);
             ends[0][i] = (double) (cell.last() + 1 - startMillis);
             for (int kind = 1; kind < starts.length; kind++) {
@@ -83,7 +82,15 @@ final class RateRiseScan {
                 ends[kind][i] = traffic.get(kind - 1).between(startMillis, cell.last() + 1);
             }
         }
-        baselines = Stream.of(starts).map(double[]::clone).toArray(double[][]::new);
+        baselines = new double[starts.length][];
+        resetBaseline();
+    }
+
+    private void resetBaseline() {
+        Arrays.setAll(baselines, kind -> starts[kind].clone());
+        for (int i = 0; i < size; i++) {
+            earlier[i + 1] = earlier[i] + (double) events.cells.get(i).count();
+        }
     }
 
     /** In the order of time, without those that the series has regularly. Call it once. */
@@ -103,9 +110,18 @@ final class RateRiseScan {
                             <= Math.max(SUSTAINED_MILLIS, Math.min(millis(each), millis(joined.getLast())));
             joined.add(continues ? new Interval(joined.removeLast().first, each.last, 0) : each);
         }
-        List<Rise> all = joined.stream().map(this::rise).toList();
         SignalTimeline usual = new SignalTimeline(
                 IntStream.range(0, size).filter(i -> taken[i] == taken[i + 1]).mapToObj(events.cells::get));
+        // A weak interval that is no part of a rise returns to the baseline. Otherwise a rare, steady error would have
+        // none.
+        resetBaseline();
+        List<Rise> all = new ArrayList<>();
+        for (Interval each : joined) {
+            all.add(rise(each));
+            if (evidence(each.first, each.last) >= evidenceMin) {
+                take(each);
+            }
+        }
         return all.stream()
                 .filter(each -> !recurs(each, all) && differsFromAllEarlier(each) && exceedsEarlierPeaks(each, usual))
                 .toList();
@@ -138,9 +154,13 @@ final class RateRiseScan {
         if (taken[first] != taken[last + 1] || starts[0][first] < BASELINE_MILLIS_MIN) {
             return best;
         }
-        double count = earlier[last + 1] - earlier[first];
-        double evidence = evidence(earlier[first], count, exposure(first, last, count));
+        double evidence = evidence(first, last);
         return evidence > best.evidence ? new Interval(first, last, evidence) : best;
+    }
+
+    private double evidence(int first, int last) {
+        double count = earlier[last + 1] - earlier[first];
+        return logLikelihoodRatio(earlier[first], count, exposure(first, last, count));
     }
 
     /** As a multiple of the baseline's; 0 if there is no baseline. */
@@ -156,7 +176,7 @@ final class RateRiseScan {
         return ratio;
     }
 
-    private static double evidence(double before, double count, double exposure) {
+    private static double logLikelihoodRatio(double before, double count, double exposure) {
         if (exposure <= 0 || count < FACTOR_MIN * before * exposure) {
             return 0;
         }
@@ -183,9 +203,7 @@ final class RateRiseScan {
         // Independent events have half as many bursts as records.
         double independent = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
-                inside,
-                earlier[interval.first] * exposure,
-                independent * evidence(earlier[interval.first], count, exposure));
+                inside, earlier[interval.first] * exposure, independent * evidence(interval.first, interval.last));
     }
 
     /** Whether rises of its size have come from the start on: three at a fixed interval, or five at any. */
