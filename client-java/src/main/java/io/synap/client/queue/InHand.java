@@ -208,10 +208,6 @@ final class InHand<T> {
         return item.state == Held.State.OVER;
     }
 
-    synchronized int size() {
-        return held.size();
-    }
-
     /** The worker closes: handlers that wait to start are released and do not start. */
     synchronized void close() {
         closed = true;

@@ -53,11 +53,6 @@ final class ConsumerGroupMembership {
         return place;
     }
 
-    /** Whether another member gets a partition only after this one has released it. */
-    boolean releases() {
-        return place.epoch().isPresent();
-    }
-
     /** The interval between calls of {@link #keep}. */
     Duration pause() {
         Duration part = place.assignment().sessionTimeout().dividedBy(2 * BEATS);

@@ -78,16 +78,6 @@ public final class RedriveJob {
         return number;
     }
 
-    /** Milliseconds since 1970. */
-    public long startedMillis() {
-        return startedMillis;
-    }
-
-    /** The rate per second; 0 for no limit. */
-    public int perSecond() {
-        return perSecond;
-    }
-
     /** The number of redriven dead letters. */
     public long redriven() {
         return redriven;

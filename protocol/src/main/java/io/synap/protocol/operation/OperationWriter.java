@@ -108,15 +108,6 @@ public final class OperationWriter {
     }
 
     /** Writes at most 65,535 bytes, with a u16 length. */
-    public OperationWriter putShortBytes(long address, int length) {
-        long target = reserve(2L + length);
-        RawMemory.putShort(target, (short) length);
-        RawMemory.copy(address, target + 2, length);
-        used += 2L + length;
-        return this;
-    }
-
-    /** Writes at most 65,535 bytes, with a u16 length. */
     public OperationWriter putShortBytes(Bytes bytes) {
         long target = reserve(2L + bytes.length());
         RawMemory.putShort(target, (short) bytes.length());

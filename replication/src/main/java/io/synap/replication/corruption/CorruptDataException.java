@@ -20,10 +20,6 @@ public final class CorruptDataException extends IOException {
         return file;
     }
 
-    public long offset() {
-        return offset;
-    }
-
     /** The problem, without the position. */
     public String what() {
         return what;

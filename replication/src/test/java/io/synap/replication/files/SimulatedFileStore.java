@@ -42,7 +42,6 @@ public final class SimulatedFileStore implements FileStore {
     private Predicate<Path> fullFiles = path -> false;
     private Predicate<Path> lastingFiles = path -> false;
     private long writesUntilCut = Long.MAX_VALUE;
-    private long writes;
     private boolean syncsSeparately;
 
     @Override
@@ -212,11 +211,6 @@ public final class SimulatedFileStore implements FileStore {
         return powered;
     }
 
-    /** The number of writes, syncs, renames and deletions so far. */
-    public synchronized long writes() {
-        return writes;
-    }
-
     /** After this, all operations fail until the power returns. */
     public synchronized void cutPower() {
         powered = false;
@@ -267,7 +261,6 @@ public final class SimulatedFileStore implements FileStore {
 
     void countWrite() throws IOException {
         check();
-        writes++;
         if (--writesUntilCut < 0) {
             powered = false;
             check();

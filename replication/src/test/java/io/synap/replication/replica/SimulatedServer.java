@@ -82,9 +82,6 @@ final class SimulatedServer {
     Role role = Role.LOADING;
     long pausedUntil;
 
-    @Nullable
-    Throwable failure;
-
     SimulatedServer(ReplicationSimulation world, String name, String configured, Random random) {
         this.world = world;
         this.name = name;
@@ -329,7 +326,6 @@ final class SimulatedServer {
 
     void step() throws IOException {
         if (persistence().log().failed()) {
-            failure = persistence().log().failure();
             crash(false);
             return;
         }

@@ -2,7 +2,6 @@ package io.synap.server.lifecycle;
 
 import io.synap.replication.replica.ReplicationSecret;
 import io.synap.server.Eventually;
-import io.synap.server.cluster.grid.ClusterGrid;
 import io.synap.server.cluster.grid.GridNode;
 import io.synap.server.cluster.grid.GridTransport;
 import io.synap.server.cluster.grid.SignedGrid;
@@ -41,11 +40,6 @@ public final class InMemoryGrid implements AutoCloseable {
     public SynapServer start(SynapConfig config) throws IOException {
         return SynapServer.startOrRepair(
                 LoadedConfig.of(config), new ClusterStrategy(ClusterWiring::join, (_, self) -> new Member(self)));
-    }
-
-    /** The grid of a server, which signs whatever a test publishes on it. */
-    public static ClusterGrid of(SynapServer server) {
-        return server.grid();
     }
 
     /** These settings and those that put a server on this grid. */

@@ -50,10 +50,6 @@ final class LeaderWriter implements AutoCloseable {
         Eventually.until(() -> confirmed >= enough);
     }
 
-    long confirmed() {
-        return confirmed;
-    }
-
     long longestMillis() {
         return TimeUnit.NANOSECONDS.toMillis(longestNanos);
     }

@@ -11,7 +11,5 @@ public record RollupSettings(
         Duration grace, int endpointsMax, WindowRetention minutes, WindowRetention hours, WindowRetention days) {
 
     /** A project's retention per resolution. */
-    public record WindowRetention(Duration age, long bytes) {
-        static final WindowRetention NONE = new WindowRetention(Duration.ZERO, 0);
-    }
+    public record WindowRetention(Duration age, long bytes) {}
 }

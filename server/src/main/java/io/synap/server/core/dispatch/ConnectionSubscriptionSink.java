@@ -102,10 +102,6 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         credit = left;
     }
 
-    boolean isOver() {
-        return over;
-    }
-
     /** The answer is written, so events may follow. */
     public void begin() {
         started = true;

@@ -68,8 +68,4 @@ public interface RequestParameters {
     default @Nullable String textOrNull(Field field) {
         return textOrNull(field.name());
     }
-
-    default List<String> list(Field field, int countMax) {
-        return list(field.name(), countMax);
-    }
 }

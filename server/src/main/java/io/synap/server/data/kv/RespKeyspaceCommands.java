@@ -122,10 +122,6 @@ final class RespKeyspaceCommands {
             }
         }
 
-        int visited() {
-            return visited;
-        }
-
         int taken() {
             return taken;
         }

@@ -9,17 +9,8 @@ import org.jspecify.annotations.Nullable;
  * removes subscriptions only between deliveries.
  */
 final class LoopPatternSubscriptions {
-    private final PubSubDispatcher loop;
     private @Nullable PubSubSubscription[] all = new @Nullable PubSubSubscription[1];
     private volatile int count;
-
-    LoopPatternSubscriptions(PubSubDispatcher loop) {
-        this.loop = loop;
-    }
-
-    PubSubDispatcher loop() {
-        return loop;
-    }
 
     /** Thread-safe. */
     boolean isEmpty() {

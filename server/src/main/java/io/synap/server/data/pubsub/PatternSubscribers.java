@@ -17,6 +17,7 @@ final class PatternSubscribers {
     /** The order of creation. */
     private final long number;
 
+    /** By the loop's index; null for a loop without subscriptions. */
     private volatile @Nullable LoopPatternSubscriptions[] loops = {};
 
     /** Null until there is a group; guarded by this. */
@@ -64,12 +65,6 @@ final class PatternSubscribers {
         return all;
     }
 
-    /** By the loop's index; null for a loop without subscriptions. */
-    @Nullable
-    LoopPatternSubscriptions[] loops() {
-        return loops;
-    }
-
     @Nullable
     LoopPatternSubscriptions of(PubSubDispatcher loop) {
         @Nullable LoopPatternSubscriptions[] all = loops;
@@ -81,7 +76,7 @@ final class PatternSubscribers {
         if (known != null) {
             return known;
         }
-        LoopPatternSubscriptions made = new LoopPatternSubscriptions(loop);
+        LoopPatternSubscriptions made = new LoopPatternSubscriptions();
         @Nullable LoopPatternSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
         more[loop.index()] = made;
         loops = more;

@@ -12,6 +12,4 @@ import io.synap.server.core.limit.RetainedHeapLimit;
 public record SlowSubscriberLimits(int messagesMax, long bytesMax, boolean dropOldest) {
     /** Maximum number of bytes for all subscriptions of an event loop; the subscription that exceeds it is too slow. */
     static final long LOOP_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
-
-    public static final SlowSubscriberLimits DEFAULTS = new SlowSubscriberLimits(10_000, 1 << 20, false);
 }

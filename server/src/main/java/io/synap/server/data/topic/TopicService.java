@@ -358,12 +358,7 @@ public final class TopicService {
         return state;
     }
 
-    /** The next names of topics after a name, or the first ones for null, in unsigned byte order. */
-    public List<Bytes> topicNames(@Nullable Bytes after, int most) {
-        return topicNames(after, most, name -> true);
-    }
-
-    /** As {@link #topicNames(Bytes, int)}, of those whose name is accepted. */
+    /** The next accepted names of topics after a name, or the first ones for null, in unsigned byte order. */
     public List<Bytes> topicNames(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
         byte[] last = after == null ? null : after.toArray();
         return shards.names(shard -> shard.topics().topicNames(last, most, accepted), most);

@@ -11,7 +11,6 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
  * @param loopBytesMax the unread bytes of all streams of one event loop. From half of it on, each stream may hold only little
  */
 public record SseLimits(int outputBytesMax, long stallMillis, long pingMillis, long loopBytesMax) {
-    public static final SseLimits DEFAULTS = new SseLimits(1024 * 1024, 120_000, 15_000, 32 << 20);
 
     static final int TIGHT_BYTES_MAX = 16 * 1024;
 

@@ -22,7 +22,6 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
     private final Consumer<JsonNode> received;
     private final AtomicInteger room = new AtomicInteger();
     private volatile @Nullable ErrorCode reason;
-    private volatile long awaited;
     private @Nullable SubscriptionHandle subscription;
 
     public RecordingSubscriptionSink(EventExecutor loop, int room) {
@@ -89,11 +88,6 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
         return reason;
     }
 
-    /** The last log position to be awaited. */
-    public long awaited() {
-        return awaited;
-    }
-
     @Override
     public EventExecutor loop() {
         return loop;
@@ -117,7 +111,6 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
 
     @Override
     public void flush(long position) {
-        awaited = Math.max(awaited, position);
         List<JsonNode> sent = List.copyOf(unflushed);
         unflushed.clear();
         events.addAll(sent);

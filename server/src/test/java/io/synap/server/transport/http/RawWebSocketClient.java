@@ -128,11 +128,6 @@ final class RawWebSocketClient implements AutoCloseable {
         return read.toString();
     }
 
-    /** The answer's status and headers. */
-    String head() {
-        return head;
-    }
-
     String status() {
         return head.length() < 12 ? head : head.substring(9, 12);
     }
@@ -271,10 +266,6 @@ final class RawWebSocketClient implements AutoCloseable {
     /** Ends the connection without a word. */
     void drop() throws IOException {
         socket.close();
-    }
-
-    void timeout(int millis) throws IOException {
-        socket.setSoTimeout(millis);
     }
 
     @Override

@@ -78,11 +78,6 @@ public final class LogRecordQuery {
             return stored.sent().labelsOf(entry(), source);
         }
 
-        /** Its structured metadata, as Loki has it, with {@code detected_level}. */
-        public SortedMap<String, String> metadata() {
-            return stored.sent().metadataOf(entry(), labels());
-        }
-
         public Found withPattern(String id) {
             return id.equals(patternId) ? this : new Found(project, batch, index, receivedMillis, source, id, stored);
         }

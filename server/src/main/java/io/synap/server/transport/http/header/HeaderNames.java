@@ -34,7 +34,6 @@ public final class HeaderNames {
     public static final CharSequence ACCEPT = HttpHeaders.ACCEPT;
     public static final CharSequence IF_MATCH = HttpHeaders.IF_MATCH;
     public static final CharSequence IF_NONE_MATCH = HttpHeaders.IF_NONE_MATCH;
-    public static final CharSequence LOCATION = HttpHeaders.LOCATION;
 
     public static final CharSequence HOST = HttpHeaders.HOST;
     public static final CharSequence FORWARDED = HttpHeaders.createOptimized("forwarded");
