@@ -3,7 +3,6 @@ package io.synap.server.data.pubsub;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.BinaryNameEscaper;
-import io.synap.protocol.resp.Glob;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -162,42 +161,6 @@ public final class ChannelPattern {
 
     boolean isExact() {
         return kind == Kind.CHANNEL || kind == Kind.SHARD_CHANNEL;
-    }
-
-    /** Whether the pattern matches a channel; shard channels never match. */
-    public boolean matches(byte[] channel) {
-        return switch (kind) {
-            case CHANNEL -> latin1.equals(latin1(channel));
-            case SHARD_CHANNEL -> false;
-            case GLOB -> new Glob(bytes()).matches(latin1(channel));
-            case LEVELS -> levelsMatch(latin1(channel));
-        };
-    }
-
-    private boolean levelsMatch(String channel) {
-        int at = 0;
-        int in = 0;
-        while (at <= latin1.length()) {
-            int end = levelEnd(latin1, at);
-            boolean one = end == at + 1;
-            if (one && latin1.charAt(at) == '#') {
-                return true;
-            }
-            if (in > channel.length()) {
-                return false;
-            }
-            if (one && latin1.charAt(at) == '>') {
-                return true;
-            }
-            int inEnd = levelEnd(channel, in);
-            boolean any = one && latin1.charAt(at) == '*';
-            if (!any && !(end - at == inEnd - in && latin1.regionMatches(at, channel, in, end - at))) {
-                return false;
-            }
-            at = end + 1;
-            in = inEnd + 1;
-        }
-        return in > channel.length();
     }
 
     @Override

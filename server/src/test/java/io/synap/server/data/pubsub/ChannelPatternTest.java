@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,13 +45,21 @@ class ChannelPatternTest {
         "a*.b, a*.b, true",
     })
     void levelsMatch(String pattern, String channel, boolean expected) {
-        assertThat(ChannelPattern.levels(pattern).matches(bytes(channel))).isEqualTo(expected);
+        WildcardSubscriptionTrie trie = new WildcardSubscriptionTrie();
+        trie.put(new PatternSubscribers(ChannelPattern.levels(pattern), 0));
+        List<PatternSubscribers> found = new ArrayList<>();
+        trie.find(channel, found);
+        assertThat(found).hasSize(expected ? 1 : 0);
     }
 
     @ParameterizedTest
     @CsvSource({"h?llo, hello, true", "h*, h.a.b, true", "h[ab]llo, hcllo, false", "a.b, a.b, true", "*, '', true"})
     void globsMatch(String pattern, String channel, boolean expected) {
-        assertThat(ChannelPattern.glob(bytes(pattern)).matches(bytes(channel))).isEqualTo(expected);
+        GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
+        globs.put(new PatternSubscribers(ChannelPattern.glob(bytes(pattern)), 0));
+        List<PatternSubscribers> found = new ArrayList<>();
+        globs.find(channel, found);
+        assertThat(found).hasSize(expected ? 1 : 0);
     }
 
     @Test
