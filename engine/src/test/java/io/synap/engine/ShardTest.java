@@ -244,7 +244,6 @@ final class ShardTest {
         assertThat(EngineFixture.keyOf(entry)).asString().isEqualTo("{k}soon");
         assertThat(shard.evictionCandidate(EvictionPolicy.NOEVICTION, 1, 0, store.now))
                 .isZero();
-        assertThat(EvictionPolicy.parse("allkeys-lru")).isEqualTo(EvictionPolicy.ALLKEYS_LRU);
     }
 
     @Test

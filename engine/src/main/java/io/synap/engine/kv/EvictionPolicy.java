@@ -1,6 +1,5 @@
 package io.synap.engine.kv;
 
-import java.util.Arrays;
 import java.util.Locale;
 
 /** Which key is evicted first when the memory budget is used up. */
@@ -38,23 +37,6 @@ public enum EvictionPolicy {
     /** The name in configuration and commands, as in Redis: {@code allkeys-lru}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    /**
-     * The policy with this name.
-     *
-     * @throws IllegalArgumentException if there is none; the message lists all names
-     */
-    public static EvictionPolicy parse(String text) {
-        for (EvictionPolicy policy : values()) {
-            if (policy.text().equals(text)) {
-                return policy;
-            }
-        }
-        throw new IllegalArgumentException("unknown eviction policy '"
-                + text
-                + "', expected one of "
-                + Arrays.stream(values()).map(EvictionPolicy::text).toList());
     }
 
     @Override

@@ -54,8 +54,6 @@ public final class LiveSettings {
     private final List<Consumer<SynapConfig>> listeners = new CopyOnWriteArrayList<>();
     private final @Nullable ConfigSource source;
     private volatile LoadedConfig current;
-    /** Derived from the configuration, and stored because every write needs it. */
-    private volatile long memoryMaxBytes;
 
     private volatile Replicator replicator = _ -> CompletableFuture.completedFuture(false);
 
@@ -74,17 +72,17 @@ public final class LiveSettings {
         this.pending.putAll(loaded.pending());
         this.current = changed(loaded, texts(pending), CHANGED);
         this.local = loaded;
-        this.memoryMaxBytes = loaded.config().memoryLimitBytes();
+        checkMemory(loaded);
+    }
+
+    /** @throws ConfigException if {@code memory.max: auto} leaves no memory for data */
+    private static void checkMemory(LoadedConfig loaded) {
+        var _ = loaded.config().memoryLimitBytes();
     }
 
     /** The current configuration. */
     public SynapConfig config() {
         return current.config();
-    }
-
-    /** The value of {@code memory.max} in bytes. */
-    public long memoryMaxBytes() {
-        return memoryMaxBytes;
     }
 
     /** Adds a listener that is called after each change, on the same thread and before the change returns. */
@@ -316,7 +314,7 @@ public final class LiveSettings {
         Map<String, String> cluster = texts(committed);
         cluster.keySet().removeAll(pending.keySet());
         LoadedConfig next = changed(changed(local, cluster, CLUSTER), texts(pending), CHANGED);
-        memoryMaxBytes = next.config().memoryLimitBytes();
+        checkMemory(next);
         current = next;
         listeners.forEach(listener -> listener.accept(next.config()));
     }

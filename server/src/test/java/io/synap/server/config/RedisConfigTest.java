@@ -19,7 +19,7 @@ class RedisConfigTest {
     void everyParameterHasAValue() {
         assertThat(List.copyOf(names.get("*").entrySet()))
                 .startsWith(
-                        Map.entry("maxmemory", Long.toString(live.memoryMaxBytes())),
+                        Map.entry("maxmemory", Long.toString(live.config().memoryLimitBytes())),
                         Map.entry("maxmemory-policy", "noeviction"),
                         Map.entry("appendonly", "yes"),
                         Map.entry("appendfsync", "everysec"),
@@ -87,9 +87,9 @@ class RedisConfigTest {
     @Test
     void zeroMemoryIsTheContainersShare() {
         assertThat(names.set("maxmemory", "32mb")).isEmpty();
-        assertThat(live.memoryMaxBytes()).isEqualTo(32 << 20);
+        assertThat(live.config().memoryLimitBytes()).isEqualTo(32 << 20);
         assertThat(names.set("maxmemory", "0")).isEmpty();
-        assertThat(live.memoryMaxBytes()).isEqualTo(ContainerMemory.budgetBytes());
+        assertThat(live.config().memoryLimitBytes()).isEqualTo(ContainerMemory.budgetBytes());
     }
 
     @ParameterizedTest

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 
 /** The metrics of the commands of all transports. Thread-safe; each event loop requests counters that only it writes. */
 public final class CommandMetrics implements RequestMetricSource {
@@ -62,13 +61,6 @@ public final class CommandMetrics implements RequestMetricSource {
     /** The number of key-value operations with this outcome since the start. */
     public long kvOperations(KvOperationLabel command, KvStatusLabel outcome) {
         return kv.total(command, outcome);
-    }
-
-    /** The number of key-value operations with this outcome since the start. */
-    public long kvOperations(KvStatusLabel outcome) {
-        return Stream.of(KvOperationLabel.values())
-                .mapToLong(command -> kv.total(command, outcome))
-                .sum();
     }
 
     @Override

@@ -21,11 +21,6 @@ final class ChangeOperationNames {
         return name == null ? "operation_" + (type & 0xff) : name;
     }
 
-    /** Whether the type has a name. */
-    static boolean isKnown(byte type) {
-        return type >= 0 && NAMES[type] != null;
-    }
-
     static ChangedObjectType family(byte type) {
         if (type == OperationType.ADVANCE
                 || type == OperationType.SKIP

@@ -432,12 +432,7 @@ public final class QueueService {
         return next[0];
     }
 
-    /** The names of the queues after a name, or of the first queues for null, in the order of their unsigned bytes. */
-    public List<byte[]> names(byte @Nullable [] after, int countMax) {
-        return names(after, countMax, name -> true);
-    }
-
-    /** As {@link #names(byte[], int)}, of those that are accepted. */
+    /** The accepted names of the queues after a name, or of the first queues for null, in unsigned byte order. */
     public List<byte[]> names(byte @Nullable [] after, int countMax, Predicate<byte[]> accepted) {
         List<byte[]> names = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {

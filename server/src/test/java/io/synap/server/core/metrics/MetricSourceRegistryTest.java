@@ -67,7 +67,6 @@ class MetricSourceRegistryTest {
                         "synap_kv_operations_total{operation=\"get\",status=\"success\"} 42.0",
                         "synap_kv_operations_total{operation=\"other\",status=\"error\"} 5.0",
                         "synap_kv_operations_total{operation=\"set\",status=\"error\"} 1.0");
-        assertThat(commands.kvOperations(KvStatusLabel.ERROR)).isEqualTo(6);
         assertThat(commands.kvOperations(KvOperationLabel.GET, KvStatusLabel.SUCCESS))
                 .isEqualTo(42);
     }

@@ -471,9 +471,7 @@ final class ChangeFeedTest {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
             if (OperationType.isOperation(type) && !OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
-                assertThat(ChangeOperationNames.isKnown(type))
-                        .as(field.getName())
-                        .isTrue();
+                assertThat(ChangeOperationNames.of(type)).as(field.getName()).doesNotStartWith("operation_");
             }
         }
     }

@@ -227,8 +227,8 @@ final class QueueServiceTest {
         assertRefused(ErrorCode.LIMIT_REACHED, () -> commands.configure(name, Mode.EITHER, Map.of()));
         assertThat(commands.configure(text("a"), Mode.EITHER, Map.of()).rejection())
                 .isNull();
-        assertThat(commands.names(null, 2)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
-        assertThat(commands.names(new byte[] {'b'}, 2)).containsExactly(new byte[] {'c'});
+        assertThat(commands.names(null, 2, _ -> true)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
+        assertThat(commands.names(new byte[] {'b'}, 2, _ -> true)).containsExactly(new byte[] {'c'});
     }
 
     @Test

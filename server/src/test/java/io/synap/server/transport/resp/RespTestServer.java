@@ -368,13 +368,18 @@ public final class RespTestServer implements AutoCloseable {
         return new RespCommandMetrics(transport, new CommandMetrics(0, ""), RequestTracer.OFF);
     }
 
+    /** Generous limits for values up to this size. */
+    public static RespLimits limits(int valueBytesMax) {
+        return new RespLimits(1024 * 1024, valueBytesMax, 64 * 1024, valueBytesMax + (256 << 20));
+    }
+
     /** Settings with the default of every limit. */
     public static RespSettings defaultSettings(String host, int port, int eventLoops, int valueBytesMax) {
         return new RespSettings(
                 host,
                 port,
                 eventLoops,
-                RespLimits.forValues(valueBytesMax),
+                limits(valueBytesMax),
                 RespDynamicSettings.DEFAULTS,
                 4 * MEBIBYTE,
                 16L * MEBIBYTE,

@@ -283,7 +283,7 @@ class RespTranscriptTest {
 
     @Test
     void aRequestThatOnlyClaimsToBeHugeCostsNothing() throws IOException {
-        RespLimits limits = RespLimits.forValues(16 * 1024 * 1024);
+        RespLimits limits = RespTestServer.limits(16 * 1024 * 1024);
         try (RespTestServer server =
                 RespTestServer.start(s -> RespTestServer.withLimits(s, limits, 100, 0, s.outputBytesMax()))) {
             RawRespConnection[] clients = new RawRespConnection[50];

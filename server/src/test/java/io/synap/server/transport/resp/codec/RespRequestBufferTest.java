@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.synap.protocol.resp.RespLimits;
 import io.synap.protocol.resp.RespParser;
+import io.synap.server.transport.resp.RespTestServer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,7 @@ class RespRequestBufferTest {
 
     @Test
     void aLargeValueGetsABufferOfItsSize() {
-        RespParser parser = new RespParser(RespLimits.forValues(16 * 1024 * 1024));
+        RespParser parser = new RespParser(RespTestServer.limits(16 * 1024 * 1024));
         RespRequestBuffer buffer = buffer();
         String head = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n";
         read(buffer, parser, Unpooled.copiedBuffer(head, StandardCharsets.US_ASCII));
@@ -38,7 +38,7 @@ class RespRequestBufferTest {
         String pair = "$1\r\nk\r\n$10000\r\n" + "v".repeat(10_000) + "\r\n";
         request.repeat(pair, values);
         ByteBuf arriving = Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII);
-        RespParser parser = new RespParser(RespLimits.forValues(16 * 1024 * 1024));
+        RespParser parser = new RespParser(RespTestServer.limits(16 * 1024 * 1024));
         RespRequestBuffer buffer = buffer();
         int copies = 0;
         long before = 0;
