@@ -13,7 +13,6 @@ import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
-import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
@@ -84,8 +83,7 @@ public final class SharedGroupService {
             throw RetainedHeapLimit.refusal();
         }
         if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
-            throw LimitHitCounter.GROUPS.refuses(new SynapException(
-                    ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
+            throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room), name(group), config, start, entriesRead, createRoom, limits.groupsMax()));

@@ -58,9 +58,14 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     /** @throws SynapException LIMIT_REACHED if the node cannot have so many more shared groups */
     public void ensureGroups(StorageEngine engine, int added) {
         if (added > 0 && engine.sharedGroupCount() + added > groupsMax) {
-            throw LimitHitCounter.GROUPS.refuses(new SynapException(
-                    ErrorCode.LIMIT_REACHED, "there can be at most " + groupsMax + " groups (limits.groups_max)"));
+            throw tooManyGroups(groupsMax);
         }
+    }
+
+    /** Counts the refusal of a shared or exclusive group, and returns its error. */
+    public static SynapException tooManyGroups(int groupsMax) {
+        return LimitHitCounter.GROUPS.refuses(new SynapException(
+                ErrorCode.LIMIT_REACHED, "there can be at most " + groupsMax + " groups (limits.groups_max)"));
     }
 
     /** @throws SynapException INVALID_ARGUMENT, which names the argument and its range */

@@ -14,6 +14,7 @@ import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.topology.SharedTopic;
+import io.synap.server.data.stream.StreamLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -60,8 +61,7 @@ public final class ExclusiveGroupService {
             throw RetainedHeapLimit.refusal();
         }
         if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
-            throw LimitHitCounter.GROUPS.refuses(new SynapException(
-                    ErrorCode.LIMIT_REACHED, "there are " + limits.groupsMax() + " groups (limits.groups_max)"));
+            throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         access.ensureServing();
         boolean isShared = source == Source.TOPIC && shards.replicated(sourceName) != null;
