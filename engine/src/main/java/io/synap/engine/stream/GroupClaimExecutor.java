@@ -5,6 +5,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.DeathReason;
 import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,8 +87,7 @@ final class GroupClaimExecutor {
 
     /** The group counts as having read up to this id, if that is ahead of its position. */
     private void goTo(SharedConsumerGroup group, long millis, long number) {
-        int byMillis = Long.compareUnsigned(millis, group.lastMillis);
-        if (byMillis > 0 || (byMillis == 0 && Long.compareUnsigned(number, group.lastNumber) > 0)) {
+        if (EventId.compare(millis, number, group.lastMillis, group.lastNumber) > 0) {
             GroupAdminExecutor.moveBehind(group, millis, number);
             changed = true;
         }

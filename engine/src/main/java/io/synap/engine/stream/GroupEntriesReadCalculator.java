@@ -1,5 +1,7 @@
 package io.synap.engine.stream;
 
+import io.synap.protocol.operation.StreamOperation.EventId;
+
 /**
  * Calculates how many of all events ever added a group has read, as in Redis 7: it is known only while no event in
  * between was removed. Stateless.
@@ -27,7 +29,7 @@ final class GroupEntriesReadCalculator {
         if (StoredStreamEvent.compareId(room.firstEvent(), room.removedIdMillis(), room.removedIdNumber()) > 0) {
             return false;
         }
-        return compare(millis, number, room.removedIdMillis(), room.removedIdNumber()) <= 0;
+        return EventId.compare(millis, number, room.removedIdMillis(), room.removedIdNumber()) <= 0;
     }
 
     /** The number of events ever added with an id up to this one; {@link #UNKNOWN} if that is not known. */
@@ -36,7 +38,7 @@ final class GroupEntriesReadCalculator {
         if (added == 0) {
             return 0;
         }
-        int toLast = compare(millis, number, room.lastIdMillis(), room.lastIdNumber());
+        int toLast = EventId.compare(millis, number, room.lastIdMillis(), room.lastIdNumber());
         if (toLast == 0 || (room.length() == 0 && toLast < 0)) {
             return added;
         }
@@ -59,10 +61,5 @@ final class GroupEntriesReadCalculator {
 
     private static boolean hasRemovedNone(StreamRoom room) {
         return room.removedIdMillis() == 0 && room.removedIdNumber() == 0;
-    }
-
-    private static int compare(long millis, long number, long otherMillis, long otherNumber) {
-        int byMillis = Long.compareUnsigned(millis, otherMillis);
-        return byMillis != 0 ? byMillis : Long.compareUnsigned(number, otherNumber);
     }
 }

@@ -3,6 +3,7 @@ package io.synap.engine.stream;
 import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.DeathReason;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,8 +128,7 @@ public final class PendingStreamEntry {
     }
 
     static int compareId(long pending, long millis, long number) {
-        int byMillis = Long.compareUnsigned(idMillis(pending), millis);
-        return byMillis != 0 ? byMillis : Long.compareUnsigned(idNumber(pending), number);
+        return EventId.compare(idMillis(pending), idNumber(pending), millis, number);
     }
 
     static void create(long block, int group, long offset, long millis, long number) {

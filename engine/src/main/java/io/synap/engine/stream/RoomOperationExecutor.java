@@ -376,8 +376,7 @@ final class RoomOperationExecutor {
         long event = room.event(offset);
         long millis = StoredStreamEvent.idMillis(event);
         long number = StoredStreamEvent.idNumber(event);
-        int byMillis = Long.compareUnsigned(millis, room.removedMillis);
-        if (byMillis > 0 || (byMillis == 0 && Long.compareUnsigned(number, room.removedNumber) > 0)) {
+        if (EventId.compare(millis, number, room.removedMillis, room.removedNumber) > 0) {
             room.removedMillis = millis;
             room.removedNumber = number;
         }
@@ -438,7 +437,6 @@ final class RoomOperationExecutor {
     }
 
     private static boolean isBefore(long millis, long number, long otherMillis, long otherNumber) {
-        int byMillis = Long.compareUnsigned(millis, otherMillis);
-        return byMillis < 0 || (byMillis == 0 && Long.compareUnsigned(number, otherNumber) < 0);
+        return EventId.compare(millis, number, otherMillis, otherNumber) < 0;
     }
 }

@@ -5,6 +5,7 @@ import io.synap.engine.tiering.RunOutlineReader;
 import io.synap.engine.tiering.RunRangeCollector;
 import io.synap.engine.tiering.SealedRun;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.tiering.RunId;
 
 /**
@@ -185,8 +186,7 @@ public final class StoredStreamEvent {
 
     /** Negative, 0 or positive if its id is less than, equal to or greater than this one. */
     static int compareId(long event, long millis, long number) {
-        int byMillis = Long.compareUnsigned(idMillis(event), millis);
-        return byMillis != 0 ? byMillis : Long.compareUnsigned(idNumber(event), number);
+        return EventId.compare(idMillis(event), idNumber(event), millis, number);
     }
 
     /** The maximum size of an event with this many bytes of fields. */

@@ -63,8 +63,7 @@ final class StreamIdGenerator {
         if (isExhausted()) {
             return ErrorCode.EVENT_IDS_EXHAUSTED;
         }
-        int byMillis = Long.compareUnsigned(askedMillis, millis);
-        if (byMillis < 0 || (byMillis == 0 && Long.compareUnsigned(askedNumber, number) <= 0)) {
+        if (EventId.compare(askedMillis, askedNumber, millis, number) <= 0) {
             return ErrorCode.EVENT_ID_TOO_SMALL;
         }
         millis = askedMillis;

@@ -3,6 +3,7 @@ package io.synap.engine.tiering;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.Varint;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.StreamOperation.EventId;
 
 /**
  * Decodes the events of one chunk of a {@link SealedRun}, including removed ones. Confined to its shard's lock.
@@ -99,8 +100,7 @@ public final class RunOutlineReader {
 
     /** Negative, 0 or positive if the event's id is less than, equal to or greater than this one. */
     public int compareId(long otherMillis, long otherNumber) {
-        int byMillis = Long.compareUnsigned(millis, otherMillis);
-        return byMillis != 0 ? byMillis : Long.compareUnsigned(number, otherNumber);
+        return EventId.compare(millis, number, otherMillis, otherNumber);
     }
 
     private long signed() {

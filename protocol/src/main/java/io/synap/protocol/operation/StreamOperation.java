@@ -76,6 +76,12 @@ public sealed interface StreamOperation extends Operation {
 
     /** A requested event id: two unsigned numbers. */
     record EventId(Kind kind, long millis, long number) {
+        /** Negative, 0 or positive if the first id is less than, equal to or greater than the other. */
+        public static int compare(long millis, long number, long otherMillis, long otherNumber) {
+            int byMillis = Long.compareUnsigned(millis, otherMillis);
+            return byMillis != 0 ? byMillis : Long.compareUnsigned(number, otherNumber);
+        }
+
         public enum Kind {
             AUTOMATIC(0),
             EXPLICIT(1),

@@ -160,12 +160,6 @@ public final class StreamIdCodec {
         return true;
     }
 
-    /** Compares two ids as {@link java.util.Comparator#compare} does. */
-    public static int compare(long millis, long sequence, long otherMillis, long otherSequence) {
-        int byMillis = Long.compareUnsigned(millis, otherMillis);
-        return byMillis != 0 ? byMillis : Long.compareUnsigned(sequence, otherSequence);
-    }
-
     /** Writes an id and returns the address after it. */
     public static long put(long target, long millis, long sequence) {
         return putPart(putMillis(target, millis), sequence);

@@ -233,7 +233,7 @@ public final class RespStreamCommands {
                 }
             } else if (call.is(i, "MAXDELETEDID") && more) {
                 readId(call, i + 1, end);
-                if (StreamIdCodec.compare(start.millis(), start.sequence(), end.millis(), end.sequence()) < 0) {
+                if (EventId.compare(start.millis(), start.sequence(), end.millis(), end.sequence()) < 0) {
                     throw RespCommandContext.error(
                             "The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
                 }

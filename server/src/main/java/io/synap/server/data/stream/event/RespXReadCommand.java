@@ -2,6 +2,7 @@ package io.synap.server.data.stream.event;
 
 import io.synap.engine.stream.StoredStreamEvent;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -162,7 +163,7 @@ public final class RespXReadCommand {
             return -1;
         }
         id.set(request.millis[index], request.sequences[index]);
-        if (StreamIdCodec.compare(room.lastIdMillis(), room.lastIdNumber(), id.millis(), id.sequence()) <= 0) {
+        if (EventId.compare(room.lastIdMillis(), room.lastIdNumber(), id.millis(), id.sequence()) <= 0) {
             return -1;
         }
         var _ = id.increment();

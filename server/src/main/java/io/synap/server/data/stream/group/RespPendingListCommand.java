@@ -4,6 +4,7 @@ import io.synap.engine.stream.GroupConsumer;
 import io.synap.engine.stream.PendingStreamEntry;
 import io.synap.engine.stream.SharedConsumerGroup;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RespStreamCommands;
 import io.synap.server.data.stream.event.RespStreamReader;
@@ -74,7 +75,7 @@ final class RespPendingListCommand implements ResumableCommand {
 
     /** Adds an event to the list; returns false when the list is complete. */
     private boolean visit(SharedConsumerGroup group, long pending, long now) {
-        isPastEnd = StreamIdCodec.compare(
+        isPastEnd = EventId.compare(
                         PendingStreamEntry.idMillis(pending),
                         PendingStreamEntry.idNumber(pending),
                         end.millis(),
