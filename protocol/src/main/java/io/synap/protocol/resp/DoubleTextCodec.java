@@ -43,17 +43,13 @@ public final class DoubleTextCodec {
             end++;
         }
         int start = 0;
-        while (start < end && isSpace(RawMemory.getByte(address + start))) {
+        while (start < end && InlineCommandSplitter.isSpace(RawMemory.getByte(address + start))) {
             start++;
         }
         if (end > TEXT_BYTES_MAX) {
             return Double.NaN;
         }
         return end == 0 ? 0 : parse(address + start, end - start, true);
-    }
-
-    private static boolean isSpace(byte character) {
-        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 
     private static double parse(long address, int length, boolean saturates) {

@@ -124,7 +124,7 @@ final class InlineCommandSplitter {
         return Character.digit(RawMemory.getByte(at), 16);
     }
 
-    private static boolean isSpace(byte letter) {
+    static boolean isSpace(byte letter) {
         return letter == ' ' || (letter >= '\t' && letter <= '\r');
     }
 }

@@ -92,11 +92,7 @@ public final class InternalRoomRegistry {
 
     /** Whether the server keeps its own data in a room with this name. */
     public boolean isInternal(byte[] name) {
-        return (name.length > 0 && isReserved(name)) || startsWith(name, LOGS) || startsWith(name, AUDIT);
-    }
-
-    private static boolean startsWith(byte[] name, byte[] prefix) {
-        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
+        return (name.length > 0 && isReserved(name)) || Bytes.startsWith(name, LOGS) || Bytes.startsWith(name, AUDIT);
     }
 
     /** Whether a room of database 0 is a partition of a topic that this shard group knows. */

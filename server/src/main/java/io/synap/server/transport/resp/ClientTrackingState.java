@@ -9,7 +9,6 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.KeyChangeNotifier;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.key.RespKeyArguments;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -117,7 +116,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
         byte[] key = name.toArray();
         for (byte[] prefix : present.prefixes) {
-            if (startsWith(key, prefix) && mayRead(own.client().identity().rights(), key)) {
+            if (Bytes.startsWith(key, prefix) && mayRead(own.client().identity().rights(), key)) {
                 sendInvalidation(own, name, Bytes.of(prefix));
             }
         }
@@ -133,10 +132,6 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     private static boolean mayRead(EffectivePermissions rights, byte[] name) {
         return rights.allow(PermissionDomain.KV, Permission.READ, name)
                 || rights.allow(PermissionDomain.STREAM, Permission.READ, name);
-    }
-
-    public static boolean startsWith(byte[] name, byte[] prefix) {
-        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     @Override

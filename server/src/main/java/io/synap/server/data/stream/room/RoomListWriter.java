@@ -5,6 +5,7 @@ import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.command.ResourceAccessFilter;
 import io.synap.server.core.dispatch.SlicedReplyWriter;
 import io.synap.server.core.node.ShardAccessor;
@@ -13,7 +14,6 @@ import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.data.stream.event.RoomStatsSnapshot;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +139,7 @@ final class RoomListWriter implements SlicedReplyWriter {
                 }
                 visited++;
                 after = room.name();
-                if (startsWith(room.name()) && allowed.contains(text.set(room.name()))) {
+                if (Bytes.startsWith(room.name(), prefix) && allowed.contains(text.set(room.name()))) {
                     found.add(RoomStatsSnapshot.of(room, access));
                 }
             }
@@ -149,9 +149,5 @@ final class RoomListWriter implements SlicedReplyWriter {
         shard++;
         after = null;
         return true;
-    }
-
-    private boolean startsWith(byte[] name) {
-        return name.length >= prefix.length && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.operation.Bytes;
 import io.synap.server.transport.resp.ClientTrackingState;
 import io.synap.server.transport.resp.ClientTrackingState.Mode;
 import io.synap.server.transport.resp.ClientTrackingState.Options;
@@ -145,7 +146,7 @@ final class RespTrackingCommands {
 
     private static void ensureApart(byte[] prefix, List<byte[]> others, String which) {
         for (byte[] other : others) {
-            if (ClientTrackingState.startsWith(prefix, other) || ClientTrackingState.startsWith(other, prefix)) {
+            if (Bytes.startsWith(prefix, other) || Bytes.startsWith(other, prefix)) {
                 throw RespCommandContext.error(
                         "Prefix '" + new String(prefix, StandardCharsets.ISO_8859_1) + "' overlaps with "
                                 + which + " prefix '" + new String(other, StandardCharsets.ISO_8859_1)
