@@ -60,7 +60,7 @@ public final class ExclusiveGroupService {
         if (RetainedHeapLimit.isReached() && find(group) == null) {
             throw RetainedHeapLimit.refusal();
         }
-        if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
+        if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax() && find(group) == null) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         access.ensureServing();

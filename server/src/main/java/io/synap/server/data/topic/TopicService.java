@@ -105,8 +105,8 @@ public final class TopicService {
         checkTopic(topic, partitions);
         if (shards.topic(topic) == null) {
             RetainedHeapLimit.check();
+            ensureRooms(partitions);
         }
-        ensureRooms(partitions);
         access.ensureServing();
         batch.clear();
         batch.add(new TopicOperation.CreateTopic(topic, partitions));

@@ -273,6 +273,8 @@ final class ConsumerGroupRestTest {
             last = transcript.ask("POST /consumer-groups/many" + i, "{'topic':'orders'}");
         }
         assertThat(last).startsWith("409").contains("'code':'LIMIT_REACHED'");
+        assertThat(transcript.ask("POST /consumer-groups/full", "{'topic':'orders'}"))
+                .contains("'code':'GROUP_EXISTS'");
         for (int i = 0; i <= HttpServerFixture.TOPIC_LIMITS.groupsMax(); i++) {
             transcript.command("group.delete", "{'group_id':'many" + i + "'}");
         }

@@ -226,6 +226,8 @@ final class TopicRestTest {
         }
         assertThat(answer).startsWith("409").contains("'code':'LIMIT_REACHED'");
         assertThat(made).isBetween(1, HttpServerFixture.TOPIC_LIMITS.roomsMax() / 64);
+        assertThat(transcript.ask("POST /api/v1/topics/many0", "{'num_partitions':64}"))
+                .contains("'code':'TOPIC_EXISTS'");
         for (int i = 0; i < made; i++) {
             assertThat(transcript.ask("DELETE /api/v1/topics/many" + i, "")).startsWith("204");
         }
