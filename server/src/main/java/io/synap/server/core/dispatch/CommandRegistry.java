@@ -1,5 +1,6 @@
 package io.synap.server.core.dispatch;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.CommandRoute;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.error.ErrorCode;
@@ -74,7 +75,7 @@ public final class CommandRegistry {
 
     /** The error for a name that does not exist, with the nearest names. */
     public SynapException unknown(String name) {
-        String shown = name.length() <= SHOWN_CHARS_MAX ? name : name.substring(0, SHOWN_CHARS_MAX) + "…";
+        String shown = TextTruncation.abridge(name, SHOWN_CHARS_MAX);
         List<String> nearest = SpellingSuggester.to(shown, entries.keySet());
         return new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,

@@ -3,6 +3,7 @@ package io.synap.server.core.security;
 import io.synap.extension.storage.ExtensionStorageFlag;
 import io.synap.extension.storage.JobStorageNames;
 import io.synap.extension.storage.ReservedNames;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
@@ -419,7 +420,7 @@ public final class EffectivePermissions {
     }
 
     private static String shorten(String name) {
-        return name.length() <= NAME_SHOWN_MAX ? name : name.substring(0, NAME_SHOWN_MAX) + "…";
+        return TextTruncation.abridge(name, NAME_SHOWN_MAX);
     }
 
     /**

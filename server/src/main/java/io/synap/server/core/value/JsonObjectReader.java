@@ -3,6 +3,7 @@ package io.synap.server.core.value;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.synap.extension.text.TextTruncation;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.error.ErrorCode;
@@ -310,7 +311,7 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** A client's name for something, short enough for an error message. */
     public static String shorten(String name) {
-        return name.length() <= 64 ? name : name.substring(0, 64) + "…";
+        return TextTruncation.abridge(name, 64);
     }
 
     // The same for declared fields.

@@ -1,5 +1,6 @@
 package io.synap.server.data.audit;
 
+import io.synap.extension.text.TextTruncation;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -31,6 +32,6 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
     }
 
     private static String shorten(String text) {
-        return text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX) + "…";
+        return TextTruncation.abridge(text, TEXT_CHARS_MAX);
     }
 }
