@@ -37,6 +37,7 @@ final class ReplicationApplier {
     private final Optional<Predicate<byte[]>> ownKeys;
     private final RedisImportCheckpoint loaded = new RedisImportCheckpoint();
     private final List<Sent> pipeline = new ArrayList<>();
+    private final SentinelFailoverDetector sentinels = new SentinelFailoverDetector();
     private long pipelineBytes;
     private long database;
     private boolean isInTransaction;
@@ -126,7 +127,11 @@ final class ReplicationApplier {
     private void apply(PropagatedCommand command) {
         switch (command.name()) {
             // Messages are not data, and Sentinel publishes them all the time.
-            case "REPLCONF", "PUBLISH", "SPUBLISH" -> pipelineBytes += command.bytes();
+            case "REPLCONF", "SPUBLISH" -> pipelineBytes += command.bytes();
+            case "PUBLISH" -> {
+                sentinels.check(command, link.replicationId());
+                pipelineBytes += command.bytes();
+            }
             // It keeps idle connections open.
             case "PING" -> target.nodes().all().forEach(node -> send(node, command, _ -> {}));
             case "SELECT" -> database = command.number(1);

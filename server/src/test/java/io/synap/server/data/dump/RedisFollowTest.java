@@ -9,6 +9,7 @@ import io.synap.server.core.tls.TestCertificateAuthority;
 import io.synap.server.process.FaultProxy;
 import io.synap.server.transport.resp.RawRespConnection;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -257,6 +258,43 @@ final class RedisFollowTest extends RedisMigrationFixture {
 
         assertThat(follow.result())
                 .contains("has become a replica", "complete no")
+                .endsWith("[1]");
+    }
+
+    /** The former primary keeps its role for about ten seconds. */
+    @Test
+    @Tag("nightly")
+    void failoverBySentinelEndsTheImport() throws IOException {
+        startRedis("redis-server");
+        RawRespConnection old = theirs;
+        startSynap();
+        Running follow = following(url(""));
+        startReplica("redis-server");
+        int port = TestPorts.free();
+        Path config = Files.writeString(folder.resolve("sentinel.conf"), """
+            bind 127.0.0.1
+            port %d
+            sentinel monitor shop 127.0.0.1 %d 1
+            """.formatted(port, old.port()));
+        Process process = new ProcessBuilder("redis-server", config.toString(), "--sentinel")
+                .redirectErrorStream(true)
+                .start();
+        keep(process::destroy);
+        assertThat(process.inputReader().lines().anyMatch(line -> line.contains("+slave")))
+                .isTrue();
+        RawRespConnection sentinel = keep(new RawRespConnection(port));
+        RawRespConnection hellos = keep(new RawRespConnection(old.port()));
+        hellos.call("SUBSCRIBE", "__sentinel__:hello");
+        var _ = hellos.reply();
+        Eventually.holds(() -> sentinel.call("SENTINEL", "FAILOVER", "shop").startsWith("+OK"));
+        Eventually.holds(() ->
+                sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop").contains("\n" + theirs.port()));
+        // Sentinel has closed the connections to the promoted replica.
+        keep(new RawRespConnection(theirs.port())).call("SET", "late", "1");
+        Eventually.holds(() -> hellos.reply().contains("," + theirs.port() + ","));
+
+        assertThat(follow.stop())
+                .contains("Sentinel has promoted 127.0.0.1:" + theirs.port(), "complete no")
                 .endsWith("[1]");
     }
 

@@ -1,0 +1,49 @@
+package io.synap.cli.redis;
+
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a failover in the hello messages that sentinels publish on the source. The former primary keeps its role for about ten seconds,
+ * while clients write to the promoted replica. Confined to one thread.
+ */
+final class SentinelFailoverDetector {
+    private static final String CHANNEL = "__SENTINEL__:HELLO";
+    private static final int HELLO_BYTES_MAX = 1024;
+
+    /** Four fields about the sentinel; then the primary's name, host, port and configuration epoch. */
+    private static final Pattern HELLO = Pattern.compile("(?:[^,]*,){4}([^,]*),([^,]*),(\\d{1,5}),(\\d{1,18})");
+
+    /** @param replicationId that of the source when this was announced */
+    private record Primary(String name, String address, long epoch, String replicationId) {}
+
+    private @Nullable Primary known;
+
+    /**
+     * @param replicationId the present one of the link. If it has changed, the link has followed the failover
+     * @throws FollowException if a sentinel announces that another server has replaced the source
+     */
+    void check(PropagatedCommand publish, String replicationId) {
+        if (publish.words().size() != 3
+                || !publish.word(1).equals(CHANNEL)
+                || publish.words().get(2).length > HELLO_BYTES_MAX) {
+            return;
+        }
+        Matcher hello = HELLO.matcher(new String(publish.words().get(2), StandardCharsets.UTF_8));
+        if (!hello.matches()) {
+            return;
+        }
+        Primary next = new Primary(
+                hello.group(1), hello.group(2) + ":" + hello.group(3), Long.parseLong(hello.group(4)), replicationId);
+        Primary last = known;
+        if (last != null && (!next.name.equals(last.name) || next.epoch <= last.epoch)) {
+            return;
+        }
+        if (last != null && !next.address.equals(last.address) && replicationId.equals(last.replicationId)) {
+            throw new FollowException("Sentinel has promoted " + next.address + " instead of the source");
+        }
+        known = next;
+    }
+}
