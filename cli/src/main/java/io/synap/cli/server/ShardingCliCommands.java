@@ -30,6 +30,10 @@ final class ShardingCliCommands {
             CliParameter.number("SHARD", "shard", "0 to 63; a slot divided by 256.");
     private static final CliParameter<List<Long>> LOST =
             CliParameter.numbers("--lost GROUP", "lost", "A group that will not run again.");
+    private static final CliParameter<List<Long>> DOWN = CliParameter.numbers(
+            "--down GROUP",
+            "down",
+            "A group that will return. A restored group stops waiting for it, and takes over no shard.");
 
     private ShardingCliCommands() {}
 
@@ -51,15 +55,17 @@ final class ShardingCliCommands {
         cluster.command("move", "Migrate a shard to another shard group, online.", SHARD, GROUP)
                 .runs(ShardingCliCommands::move);
         RebalanceCliCommand.addTo(cluster);
-        cluster.command("take-over", "Assign lost shards to a shard group. They are empty then.", GROUP, LOST)
+        cluster.command("take-over", "Assign lost shards to a shard group. They are empty then.", GROUP, LOST, DOWN)
                 .with(ConfirmationPrompt.YES)
                 .runs(ShardingCliCommands::takeOver);
     }
 
     /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
     private static int takeOver(CliInvocation run) throws Exception {
-        String question = "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
-                + " serve them?";
+        String question = run.has(DOWN)
+                ? "Serve without these groups? Writes to a shard that had migrated to them are lost when they return."
+                : "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
+                        + " serve them?";
         if (ConfirmationPrompt.canAsk(run) && !ConfirmationPrompt.isConfirmed(run, question)) {
             return ExitCodes.NEGATIVE;
         }

@@ -212,6 +212,11 @@ public final class ClusterAdmin {
         return runAsync(() -> groups.takeOver(to, lost));
     }
 
+    /** See {@link ShardGroupAdmin#stopWaiting}. */
+    public CompletionStage<Integer> stopWaiting(int restored, List<Integer> down) {
+        return runAsync(() -> groups.stopWaiting(restored, down));
+    }
+
     /** See {@link ShardGroupAdmin#move}. */
     public CompletionStage<Boolean> move(int shard, int to) {
         return runAsync(() -> groups.move(shard, to));

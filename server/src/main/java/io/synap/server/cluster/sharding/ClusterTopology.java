@@ -46,11 +46,18 @@ public record ClusterTopology(
         return new ClusterTopology(clusterId, self, last, next);
     }
 
-    /** With the groups of another list. What this one knows of their members stays. */
+    /** With the groups of the first group's list. What this one knows of their members stays, and so do later groups. */
     ClusterTopology withGroupsOf(ClusterTopology first) {
         NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(first.members);
         next.replaceAll(members::getOrDefault);
-        return new ClusterTopology(clusterId, self, first.last, next);
+        return new ClusterTopology(clusterId, self, first.last, next).withLaterGroupsOf(this);
+    }
+
+    /** With the groups whose numbers this list has not given yet. The first group lacks such groups after a restore. */
+    ClusterTopology withLaterGroupsOf(ClusterTopology other) {
+        NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(members);
+        next.putAll(other.members.tailMap(last, false));
+        return next.size() == members.size() ? this : new ClusterTopology(clusterId, self, next.lastKey(), next);
     }
 
     String print() {

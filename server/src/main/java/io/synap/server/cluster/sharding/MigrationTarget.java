@@ -180,11 +180,15 @@ final class MigrationTarget {
         return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
     }
 
-    /** Serves shards without their data. */
+    /**
+     * Serves shards without their data. A fenced shard keeps its data and counts as taken over too: a lost group can have got it since the
+     * backup, and its return must not remove the writes from here on.
+     */
     Body takeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
         long shards = in.readLong();
         List<Integer> lost = ShardGroupRpcCodec.groups(in);
         ShardPlacement served = takenOver(node);
+        int[] emptied = new int[1];
         writer.commit(shards, operations -> {
             for (long rest = shards; rest != 0; rest &= rest - 1) {
                 int index = Long.numberOfTrailingZeros(rest);
@@ -195,10 +199,13 @@ final class MigrationTarget {
                             new ShardControlOperation.Place(
                                     new ShardPlacement(State.AWAY, current.group(), current.moves())));
                     operations.execute(index, new ShardControlOperation.Place(served));
+                    emptied[0]++;
+                } else if (current.state() == State.SERVED && node.engine().isFenced(index)) {
+                    operations.execute(index, new ShardControlOperation.Place(served));
                 }
             }
         });
-        LOG.warn("this group has taken over {} shards without their data", Long.bitCount(shards));
+        LOG.warn("this group has taken over {} shards without their data", emptied[0]);
         fence.settle(lost);
         return Body.NONE;
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * methods block.
  *
  * <p>A record names the Raft group whose placements are current. A restore and a quorum recovery bootstrap another Raft group, so the
- * record differs on all its members, also after restarts, until a leader has polled each other group or was told that it is lost.
+ * record differs on all its members, also after restarts, until a leader has polled each other group or was told that it is lost or down.
  */
 final class RestoredGroupFence {
     private static final String RECORD = "placements";
@@ -50,13 +50,21 @@ final class RestoredGroupFence {
                 && (mayBeRestored || node.records().get(RECORD) != null));
         if (isFenced) {
             LOG.warn(
-                    "this group was restored, and serves no shard until the groups {} have answered; if one is lost,"
-                            + " run './synap cluster take-over GROUP --lost LOST' with this group's number",
-                    others);
+                    "this group was restored, and serves no shard until the groups {} have answered; to stop"
+                            + " waiting, run './synap cluster take-over {}' with --down GROUP or --lost GROUP",
+                    others,
+                    node.groups().self());
         }
     }
 
-    /** These groups have no shard that this one serves too, or are lost. */
+    /** Runs a task unless the fence has ended. It does not end meanwhile. */
+    synchronized void ifFenced(GlobalStateSync.Task task) throws IOException, InterruptedException {
+        if (isFenced) {
+            task.run();
+        }
+    }
+
+    /** These groups have no shard that this one serves too, or are not waited for. */
     synchronized void settle(List<Integer> groups) throws IOException, InterruptedException {
         if (isFenced) {
             settled.addAll(groups);
@@ -67,10 +75,9 @@ final class RestoredGroupFence {
     /** Stores the record when the placements are current, and then ends the fence. */
     synchronized void update() throws IOException, InterruptedException {
         List<Integer> others = otherGroups.get();
-        if (isCurrent()) {
+        if (isCurrent() || others.isEmpty()) {
             fence(false);
-        } else if (node.role() == ReplicationRole.PRIMARY
-                && (isFenced ? settled.containsAll(others) : !others.isEmpty())) {
+        } else if (node.role() == ReplicationRole.PRIMARY && (!isFenced || settled.containsAll(others))) {
             writer.storeRecord(RECORD, raft.id());
             fence(false);
         }

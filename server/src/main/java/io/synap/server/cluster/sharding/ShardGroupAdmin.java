@@ -120,6 +120,7 @@ public final class ShardGroupAdmin {
     public int takeOver(int to, List<Integer> lost) throws IOException {
         var _ = known(to);
         long missing = -1L;
+        long elsewhere = 0;
         Map<Integer, Long> leaving = new TreeMap<>();
         boolean isInCutover = false;
         for (GroupOverview each : list()) {
@@ -136,6 +137,7 @@ public final class ShardGroupAdmin {
             for (int shard : state == null ? Set.<Integer>of() : state.moves().keySet()) {
                 isInCutover |= (missing & 1L << shard) == 0;
                 missing &= ~(1L << shard);
+                elsewhere |= each.number() == to ? 0 : 1L << shard;
             }
         }
         for (Map.Entry<Integer, Long> each : leaving.entrySet()) {
@@ -144,8 +146,20 @@ public final class ShardGroupAdmin {
             }
             call(each.getKey(), ShardMigrationScheduler.ABORT, each.getValue(), lost);
         }
-        call(to, MigrationTarget.TAKE_OVER, missing, lost);
+        call(to, MigrationTarget.TAKE_OVER, lost.isEmpty() ? missing : ~elsewhere, lost);
         return Long.bitCount(missing);
+    }
+
+    /** Lets a restored group stop waiting for groups that will return. It takes over no shard, so it returns 0. */
+    public int stopWaiting(int restored, List<Integer> down) throws IOException {
+        down.forEach(this::known);
+        for (GroupOverview each : list()) {
+            if (each.state() != null && down.contains(each.number())) {
+                throw new RpcRefusedException("group " + each.number() + " answers, so it is not down");
+            }
+        }
+        call(known(restored), MigrationTarget.TAKE_OVER, 0, down);
+        return 0;
     }
 
     private void call(int receiver, String kind, long shards, List<Integer> lost) throws IOException {

@@ -100,14 +100,28 @@ final class ShardGroupPoller {
                 dropIfStale(each.getKey(), each.getValue());
             }
             var _ = changes.change(current -> {
-                ClusterTopology next =
-                        group == ShardGroupTopology.FIRST ? current.withGroupsOf(state.topology()) : current;
+                ClusterTopology next = group == ShardGroupTopology.FIRST
+                        ? current.withGroupsOf(state.topology())
+                        : current.self() == ShardGroupTopology.FIRST
+                                ? current.withLaterGroupsOf(state.topology())
+                                : current;
                 return next.members().containsKey(group) ? next.with(group, state.members()) : next;
             });
             fence.settle(List.of(group));
+            if (group == ShardGroupTopology.FIRST) {
+                reportLaterGroups(client, state.topology());
+            }
         }
         hints.polled(group, state.revision());
         return isTimeSynced;
+    }
+
+    /** A restored first group does not poll the groups that were added after its backup. Earlier versions ignore the body. */
+    private void reportLaterGroups(ShardLeaderClient first, ClusterTopology its) throws IOException {
+        ClusterTopology own = clients.topology();
+        if (!its.withLaterGroupsOf(own).equals(its)) {
+            var _ = first.call(ShardGroupStatus.REQUEST, out -> out.writeUTF(own.print()));
+        }
     }
 
     /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */

@@ -109,7 +109,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         this.changes = new TopologyChangeExecutor(clients, writer, rpcClient.nameLock());
         this.announcer = new ShardGroupAnnouncer(clients, rpcClient, migrations::moving);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
-        handlers.put(ShardGroupStatus.REQUEST, request -> this::describe);
+        handlers.put(ShardGroupStatus.REQUEST, this::status);
         handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
         handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
         handlers.put(MigrationTarget.HOLD, migrationTarget::hold);
@@ -214,6 +214,18 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         } catch (IOException notNow) {
             LOG.warn("an incomplete copy of a shard cannot be removed now: {}", notNow.getMessage());
         }
+    }
+
+    /**
+     * The request can have the sender's list of groups. Once this group has acknowledged writes, an unknown group must not make it drop
+     * shards.
+     */
+    private Body status(DataInputStream in) throws IOException, InterruptedException {
+        if (in.available() > 0) {
+            ClusterTopology reported = ClusterTopology.parse(in.readUTF());
+            fence.ifFenced(() -> changes.change(current -> current.withLaterGroupsOf(reported)));
+        }
+        return this::describe;
     }
 
     private void describe(DataOutputStream out) throws IOException {

@@ -30,6 +30,10 @@ public final class ClusterDescriptors {
     static final Field NODES =
             string("nodes", "Members of a cluster without data, as name@host:port, separated by commas.");
     static final Field LOST = array("lost", JsonType.INTEGER, "The numbers of further groups that are lost.");
+    static final Field DOWN = array(
+            "down",
+            JsonType.INTEGER,
+            "Groups that will return. A restored group stops waiting for them, and takes over no shard.");
     static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups that shall have no shards.");
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
@@ -195,7 +199,7 @@ public final class ClusterDescriptors {
             .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
-            .takes(GROUP, optional(LOST))
+            .takes(GROUP, optional(LOST, DOWN))
             .answers(integer("shards", "The number of shards that were taken over."))
             .at(CommandRoute.post("/api/v1/cluster/take-over"));
     static final CommandSpec REPLICATION_INFO = ALL.other(

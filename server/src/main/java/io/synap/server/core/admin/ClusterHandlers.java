@@ -2,6 +2,8 @@ package io.synap.server.core.admin;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.command.Field;
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
@@ -95,8 +97,16 @@ final class ClusterHandlers {
     private void takeOver(CommandCall call) {
         int group = small(call, "group");
         List<Integer> lost = groupNumbers(call, ClusterDescriptors.LOST);
+        List<Integer> down = groupNumbers(call, ClusterDescriptors.DOWN);
+        if (!lost.isEmpty() && !down.isEmpty()) {
+            throw new SynapException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "lost and down exclude each other; name all as down until those return");
+        }
         call.await(
-                admin.cluster().takeOver(group, lost),
+                down.isEmpty()
+                        ? admin.cluster().takeOver(group, lost)
+                        : admin.cluster().stopWaiting(group, down),
                 count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 

@@ -17,26 +17,39 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Group 1 is restored while group 2 is down, and one of its shards has left since the backup. */
+/** Group 1 of two is backed up. One of its shards leaves, and then it is restored. */
 @Timeout(120)
 @Tag("nightly")
 class RestoredGroupFenceTest {
     private Path folder;
-    private TwoGroupCluster groups;
+    private ShardGroupCluster groups;
 
     @BeforeEach
-    void restore(@TempDir Path temporary) throws IOException {
+    void backUp(@TempDir Path temporary) throws IOException {
         folder = temporary;
-        groups = new TwoGroupCluster(folder).join();
+        groups = new ShardGroupCluster(folder, 3, null);
+        groups.startFirst(2);
+        groups.add(2);
+        groups.awaitKnown(2);
         groups.call(1, "MSET", "{left}key", "old", "{stayed}key", "old");
         groups.stop(1);
         BackupCreator.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("backup"));
         groups.start(1);
         groups.awaitLeader(1);
-        groups.awaitKnown();
-        groups.move("{left}", 2);
-        groups.call(2, "SET", "{left}key", "later");
-        groups.stop(2);
+        groups.awaitKnown(2);
+    }
+
+    /** Moves the shard to the last group, which is added if it is the third. Then it restores group 1 while one group is down. */
+    private void restore(int last, int down) throws IOException {
+        if (last == 3) {
+            groups.start(3);
+            groups.awaitLeader(3);
+            groups.add(3);
+            groups.awaitKnown(3);
+        }
+        groups.move("{left}", last);
+        groups.call(last, "SET", "{left}key", "later");
+        groups.stop(down);
         groups.stop(1);
         BackupRestorer.restore(
                 folder.resolve("backup"),
@@ -53,6 +66,16 @@ class RestoredGroupFenceTest {
         groups.awaitLeader(1);
     }
 
+    private String takeOver(String fields) {
+        return groups.post(1, "/cluster/take-over", "{\"group\":1," + fields + "}");
+    }
+
+    private void assertServesOnlyWhatHasStayed(int owner) {
+        Eventually.untilAskingRarely(() -> "old".equals(groups.call(1, "GET", "{stayed}key")));
+        assertThat(groups.call(1, "GET", "{left}key")).asString().contains("MOVED");
+        assertThat(groups.call(owner, "GET", "{left}key")).isEqualTo("later");
+    }
+
     @AfterEach
     void stop() {
         groups.close();
@@ -60,25 +83,69 @@ class RestoredGroupFenceTest {
 
     @Test
     void noShardIsServedUntilTheOtherGroupHasAnswered() throws IOException {
+        restore(2, 2);
         assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
         startRestored(false);
         assertThat(groups.node(1).groups().served()).isZero();
 
         groups.start(2);
 
-        Eventually.untilAskingRarely(() -> "old".equals(groups.call(1, "GET", "{stayed}key")));
-        assertThat(groups.call(1, "GET", "{left}key")).asString().contains("MOVED");
-        assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("later");
+        assertServesOnlyWhatHasStayed(2);
     }
 
     @Test
     void takeOverGivesUpTheOtherGroupForGood() throws IOException {
-        assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1,\"lost\":[2]}"))
-                .isEqualTo("200 {\"shards\":0}");
+        restore(2, 2);
+        assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":0}");
         assertThat(groups.call(1, "GETSET", "{left}key", "again")).isEqualTo("old");
 
         startRestored(false);
+        groups.start(2);
 
+        Eventually.untilAskingRarely(
+                () -> groups.server(2).failed() || !"again".equals(groups.call(1, "GET", "{left}key")));
         assertThat(groups.call(1, "GET", "{left}key")).isEqualTo("again");
+        assertThat(groups.node(2).failure()).hasMessageContaining("has taken over");
+        groups.stopFailed(2);
+    }
+
+    @Test
+    void groupThatIsDownKeepsItsShards() throws IOException {
+        groups.move("{other}", 2);
+        groups.call(2, "SET", "{other}key", "kept");
+        restore(2, 2);
+
+        assertThat(takeOver("\"down\":[2]")).isEqualTo("200 {\"shards\":0}");
+
+        assertThat(groups.call(1, "GET", "{stayed}key")).isEqualTo("old");
+        groups.start(2);
+        Eventually.untilAskingRarely(
+                () -> String.valueOf(groups.call(1, "GET", "{left}key")).contains("MOVED"));
+        assertServesOnlyWhatHasStayed(2);
+        assertThat(groups.call(2, "GET", "{other}key")).isEqualTo("kept");
+        assertThat(takeOver("\"down\":[2]")).contains("group 2 answers");
+    }
+
+    @Test
+    void groupThatWasAddedAfterTheBackupIsAwaited() throws IOException {
+        restore(3, 3);
+
+        Eventually.until(() -> groups.node(1).groups().others().contains(3)
+                || groups.node(1).groups().served() != 0);
+        assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
+        groups.start(3);
+
+        assertServesOnlyWhatHasStayed(3);
+        groups.awaitKnown(3);
+    }
+
+    @Test
+    void groupThatWasAddedAfterTheBackupReportsItself() throws IOException {
+        restore(3, 2);
+
+        Eventually.until(() -> groups.node(1).groups().leader(3) != null);
+        assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":0}");
+
+        assertServesOnlyWhatHasStayed(3);
     }
 }
