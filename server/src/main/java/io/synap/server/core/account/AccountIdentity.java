@@ -77,6 +77,11 @@ final class AccountIdentity implements ClientIdentity {
     }
 
     @Override
+    public boolean isRevocable() {
+        return !TokenIssuers.isOfAdminKey(client.issuer());
+    }
+
+    @Override
     public EffectivePermissions rights() {
         EffectivePermissions present = present();
         return present == null ? EffectivePermissions.NONE : present;

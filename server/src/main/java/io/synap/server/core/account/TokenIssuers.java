@@ -36,6 +36,10 @@ final class TokenIssuers {
         return String.join("/", ADMIN_KEY, SecretHashes.fingerprint(adminHash), "");
     }
 
+    static boolean isOfAdminKey(String issuer) {
+        return issuer.startsWith(ADMIN_KEY + "/");
+    }
+
     String of(ApiKey key) {
         return String.join("/", KEY, SecretHashes.fingerprint(key.hash()), key.id());
     }

@@ -1,6 +1,8 @@
 package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
@@ -21,7 +23,17 @@ public final class NodeRoleCheck implements AccessControl.Rule {
             case REPLICA -> !command.writes() && !LeaderForwardingPolicy.isForLeader(node, command, client);
             case LOADING -> !command.needsData();
         };
-        return allowed || client.runsOnMember() ? null : node.refusal();
+        if (!allowed && !client.runsOnMember()) {
+            return node.refusal();
+        }
+        return administers(command) ? CutOffAdminCheck.refusal(node, client.who()) : null;
+    }
+
+    /** Health checks use ROLE. */
+    private static boolean administers(CommandSpec command) {
+        return command.permission() == Permission.ADMIN
+                && command.domain() == PermissionDomain.ADMIN
+                && !command.redisName().equals("ROLE");
     }
 
     /** A primary keeps its role while it serves. */

@@ -29,6 +29,11 @@ public interface ClientIdentity {
             public boolean isValid() {
                 return true;
             }
+
+            @Override
+            public boolean isRevocable() {
+                return false;
+            }
         };
     }
 
@@ -45,6 +50,11 @@ public interface ClientIdentity {
     /** Whether it has logged in as a user of the server or with a key. A token for the user of an application has no account. */
     default boolean hasAccount() {
         return false;
+    }
+
+    /** Whether a change of the stored accounts can end it. */
+    default boolean isRevocable() {
+        return true;
     }
 
     /** Its current permissions; none if it is not valid. */

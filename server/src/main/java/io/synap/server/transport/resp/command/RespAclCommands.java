@@ -12,6 +12,7 @@ import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
 import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
+import io.synap.server.core.command.CutOffAdminCheck;
 import io.synap.server.transport.resp.AclLog;
 import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -73,6 +74,8 @@ final class RespAclCommands {
                 throw new SynapException(
                         ErrorCode.NO_PERMISSION, "missing permission: admin on admin, for '" + call.name() + "'");
             }
+            CutOffAdminCheck.check(
+                    call.loop().node(), call.connection().client().who());
             handler.execute(call);
         };
     }

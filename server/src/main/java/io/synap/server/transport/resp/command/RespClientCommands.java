@@ -4,6 +4,7 @@ import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.ConnectionCommandDescriptors;
+import io.synap.server.core.command.CutOffAdminCheck;
 import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
@@ -170,6 +171,8 @@ final class RespClientCommands {
     private static RespCommandHandler forAdmins(RespCommandHandler subcommand) {
         return call -> {
             call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+            CutOffAdminCheck.check(
+                    call.loop().node(), call.connection().client().who());
             subcommand.execute(call);
         };
     }

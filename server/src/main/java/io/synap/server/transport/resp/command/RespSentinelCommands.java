@@ -14,6 +14,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The queries of Redis Sentinel. Each member answers as a sentinel: the leader of its group is the master, and the other members are
@@ -38,7 +39,8 @@ final class RespSentinelCommands {
                 .add("PRIMARY", 3, "Describe the leader.", this::master)
                 .add("REPLICAS", 3, "Describe the followers.", this::replicas)
                 .add("SLAVES", 3, "Describe the followers.", this::replicas)
-                .add("SENTINELS", 3, "Describe the other members.", this::sentinels);
+                .add("SENTINELS", 3, "Describe the other members.", this::sentinels)
+                .add("CKQUORUM", 3, "Check whether the members have a quorum.", this::checkQuorum);
         table.add(ServerCommandDescriptors.SENTINEL, sentinel);
     }
 
@@ -47,9 +49,13 @@ final class RespSentinelCommands {
     }
 
     /** A member without contact must not name a leader, so that the client asks the next one. */
-    private Server leader() {
+    private @Nullable Server findLeader() {
         LeaderTracker leadership = leadership();
-        Server leader = leadership.isLeader(leadership.self()) ? leadership.leader() : leadership.otherLeader();
+        return leadership.isLeader(leadership.self()) ? leadership.leader() : leadership.otherLeader();
+    }
+
+    private Server leader() {
+        Server leader = findLeader();
         if (leader == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
@@ -118,6 +124,17 @@ final class RespSentinelCommands {
                 others(leadership().self()).stream()
                         .map(each -> describe(each, id(each), "sentinel"))
                         .toList());
+    }
+
+    /** A leader that loses its quorum steps down, so a leader proves one. */
+    private void checkQuorum(RespCommandContext call) {
+        requireName(call);
+        String usable = leadership().servers().size() + " usable Sentinels. ";
+        if (findLeader() == null) {
+            call.reply().error("NOQUORUM " + usable + "This member has no leader");
+        } else {
+            call.reply().simple("OK " + usable + "Quorum and failover authorization can be reached");
+        }
     }
 
     /** The members that answer and have a port for the Redis protocol, except one. */
