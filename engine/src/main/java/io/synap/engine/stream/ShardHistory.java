@@ -149,7 +149,7 @@ public final class ShardHistory {
      */
     public void stage(long operation, long now) {
         byte type = EncodedOperation.type(operation);
-        if (type < OperationType.SHARED_READ || type > OperationType.SHARED_AUTO_CLAIM || table.references.isEmpty()) {
+        if (!OperationType.deliversEvents(type) || table.references.isEmpty()) {
             return;
         }
         table.fields.unstage();

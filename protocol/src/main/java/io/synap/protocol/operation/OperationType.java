@@ -239,6 +239,11 @@ public final class OperationType {
         return type < ADVANCE || type == TAKE || type == COLLECTION;
     }
 
+    /** Whether it is a read or a claim of a shared group, whose result has events. */
+    public static boolean deliversEvents(byte type) {
+        return type >= SHARED_READ && type <= SHARED_AUTO_CLAIM;
+    }
+
     /** Whether it has a database. */
     public static boolean isOfDatabase(byte type) {
         return isOfKeys(type) || isOfStreams(type);

@@ -778,7 +778,7 @@ public final class ShardAccessor {
     }
 
     private void apply(Shard shard, long operation, OperationResultSink sink) {
-        if (deliversEvents(EncodedOperation.type(operation))) {
+        if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
             history.stage(shard, operation);
         }
         if (isInTransaction()) {
@@ -788,13 +788,6 @@ public final class ShardAccessor {
             notifications.apply(shard, operation, now, outcome, sink);
             append(shard, operation);
         }
-    }
-
-    private static boolean deliversEvents(byte type) {
-        return type == OperationType.SHARED_READ
-                || type == OperationType.SHARED_REREAD
-                || type == OperationType.SHARED_CLAIM
-                || type == OperationType.SHARED_AUTO_CLAIM;
     }
 
     /**
