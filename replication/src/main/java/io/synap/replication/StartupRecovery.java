@@ -132,6 +132,7 @@ final class StartupRecovery {
                 if (!reader.info().equals(info)) {
                     throw new CorruptDataException(path, 0, "this is not the snapshot listed in the manifest");
                 }
+                reader.readRuns(runs);
                 SnapshotLoader.load(reader, machine, loadThreads);
             }
         } catch (CorruptDataException e) {

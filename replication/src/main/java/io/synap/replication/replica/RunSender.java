@@ -61,7 +61,7 @@ final class RunSender implements Closeable {
 
     private ReplicationMessage.RunList nextOfList() {
         if (unlisted.isEmpty()) {
-            // A run that is not written yet is in no snapshot, so the replica writes it when it applies the log.
+            // The replica gets a run that is not written yet with the snapshot or the log, and writes it itself.
             List<RunId> runs = snapshotRuns == null ? store.sinceNewestSnapshot() : snapshotRuns;
             runs.stream().filter(store::isStored).forEach(unlisted::add);
         }

@@ -2,6 +2,8 @@ package io.synap.replication.snapshot;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.RunStore;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.FileHandle;
@@ -111,9 +113,34 @@ public final class SnapshotReader implements Closeable {
      */
     public void readShard(int shard, FileIoBuffer buffer, ItemSink sink) throws IOException {
         Entry entry = entries.get(shard);
-        long end = entry.offset() + entry.bytes();
+        if (readBlocks(entry.offset(), entry.offset() + entry.bytes(), buffer, sink) != entry.blocks()) {
+            throw new CorruptDataException(path, entry.offset(), "blocks of a shard are missing");
+        }
+    }
+
+    /** Verifies the runs that had no history file, and adds them to a store. */
+    public void readRuns(RunStore store) throws IOException {
+        readRunBlocks((address, bytes) -> {
+            RunId run = new RunId(RawMemory.getLong(address), RawMemory.getLong(address + Long.BYTES));
+            int length = (int) bytes - SnapshotFormat.RUN_ID_BYTES;
+            store.add(run, length, target -> RawMemory.copy(address + SnapshotFormat.RUN_ID_BYTES, target, length));
+        });
+    }
+
+    private void readRunBlocks(ItemSink sink) throws IOException {
+        long start = entries.stream()
+                .mapToLong(each -> each.offset() + each.bytes())
+                .max()
+                .orElseThrow();
+        try (FileIoBuffer buffer = new FileIoBuffer(SnapshotFormat.BLOCK_HEADER_BYTES)) {
+            var _ = readBlocks(start, info.bytes() - SnapshotFormat.FOOTER_BYTES, buffer, sink);
+        }
+    }
+
+    /** Returns their number. */
+    private long readBlocks(long start, long end, FileIoBuffer buffer, ItemSink sink) throws IOException {
         long blocks = 0;
-        for (long offset = entry.offset(); offset < end; blocks++) {
+        for (long offset = start; offset < end; blocks++) {
             read(offset, buffer.address(), SnapshotFormat.BLOCK_HEADER_BYTES);
             int length = RawMemory.getInt(buffer.address());
             int checksum = RawMemory.getInt(buffer.address() + 4);
@@ -130,9 +157,7 @@ public final class SnapshotReader implements Closeable {
             sink.items(buffer.address(), length);
             offset = items + length;
         }
-        if (blocks != entry.blocks()) {
-            throw new CorruptDataException(path, entry.offset(), "blocks of a shard are missing");
-        }
+        return blocks;
     }
 
     /** Verifies every block. */
@@ -142,6 +167,7 @@ public final class SnapshotReader implements Closeable {
                 readShard(shard, buffer, (address, length) -> {});
             }
         }
+        readRunBlocks((address, length) -> {});
     }
 
     static FileIoBuffer newBuffer() {

@@ -3,6 +3,7 @@ package io.synap.replication.snapshot;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardImage;
+import io.synap.protocol.tiering.RunId;
 import io.synap.replication.files.Crc32cChecksum;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
@@ -62,6 +63,17 @@ final class SnapshotWriter implements AutoCloseable {
         entries.add(new Entry(start, offset - start, blocks, image.sequence(), image.time()));
     }
 
+    /** Writes a run that has no history file, after the last shard. */
+    void writeRun(RunId run, long address, int length) throws IOException {
+        int contentAt = SnapshotFormat.BLOCK_HEADER_BYTES + SnapshotFormat.RUN_ID_BYTES;
+        buffered = contentAt + length;
+        buffer.grow(buffered, 0);
+        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES, run.high());
+        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES + Long.BYTES, run.low());
+        RawMemory.copy(address, buffer.address() + contentAt, length);
+        flush();
+    }
+
     private static long endOf(Entry entry) {
         return entry.offset() + entry.bytes();
     }
@@ -117,7 +129,7 @@ final class SnapshotWriter implements AutoCloseable {
         if (entries.size() != HashSlots.SHARDS) {
             throw new IllegalStateException("a snapshot needs every shard");
         }
-        long end = endOf(entries.getLast());
+        long end = offset;
         long at = buffer.address();
         for (Entry entry : entries) {
             RawMemory.putLong(at, entry.offset());

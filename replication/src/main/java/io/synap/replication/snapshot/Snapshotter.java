@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The shards are written one after another, each as of one sequence, to a file that gets its name only when it is
  * complete and durable. A snapshot is valid when the manifest lists it. It is listed only after the log is durable at
- * least as far, so a start never finds a snapshot that is ahead of the log. Its history files must be durable too. The previous snapshot is kept, with the log
+ * least as far, so a start never finds a snapshot that is ahead of the log. Its history files are durable too, or it has their content. The previous snapshot is kept, with the log
  * after it. If a snapshot fails, for example because the disk is full, it is cancelled and reported, and the server
  * continues.
  */
@@ -375,9 +375,7 @@ public final class Snapshotter implements AutoCloseable {
         long ticket = runs.beginSnapshot();
         SnapshotInfo info;
         try {
-            info = writeTemporary(aside, number, takenMillis);
-            logBarrier.await(info.sequences());
-            runs.awaitDurable(ticket, this::isStopped);
+            info = writeTemporary(aside, number, takenMillis, ticket);
             files.rename(aside, info.path(directory));
             files.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error e) {
@@ -403,7 +401,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo writeTemporary(Path aside, long number, long takenMillis) throws IOException {
+    private SnapshotInfo writeTemporary(Path aside, long number, long takenMillis, long ticket) throws IOException {
         if (files.exists(aside)) {
             files.delete(aside);
         }
@@ -414,6 +412,8 @@ public final class Snapshotter implements AutoCloseable {
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 writeShard(writer, shard);
             }
+            logBarrier.await(writer.sequences());
+            runs.awaitDurable(ticket, this::isStopped, writer::writeRun);
             long bytes = writer.end();
             return new SnapshotInfo(number, history, takenMillis, bytes, writer.sequences());
         }

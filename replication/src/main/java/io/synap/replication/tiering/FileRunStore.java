@@ -20,7 +20,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +27,16 @@ import org.slf4j.LoggerFactory;
  * Stores runs as files in a data directory. Thread-safe. Only the methods that declare an {@link IOException} or say so block. Threads, memory and
  * the folder exist from the first use on.
  *
- * <p>A run is read from memory until its file is durable. Until then the log has its events, because no snapshot that names it is listed.
+ * <p>A run is read from memory until its file is durable. Until then the log has its events, or each snapshot that names it.
  * {@link RunTable} decides when a file is deleted.
  */
 public final class FileRunStore implements RunStore, AutoCloseable {
+    /** Receives the content of a run, which is valid during the call. */
+    @FunctionalInterface
+    public interface ContentSink {
+        void run(RunId run, long address, int length) throws IOException;
+    }
+
     /** Above this, replay waits. */
     public static final long UNWRITTEN_BYTES_MAX = 64L << 20;
 
@@ -316,7 +321,9 @@ public final class FileRunStore implements RunStore, AutoCloseable {
     public OutgoingRun send(RunId run) throws IOException {
         Pin hold = hold(List.of(run));
         try {
-            awaitWritten(each -> each.id.equals(run), () -> false);
+            for (StoredRun unwritten : table.retry(each -> each.id.equals(run))) {
+                awaitWritten(unwritten, () -> false);
+            }
             long bytes = files.verify(run);
             return new OutgoingRun(folder.files().openForReading(path(run)), bytes, hold);
         } catch (IOException | RuntimeException e) {
@@ -343,25 +350,55 @@ public final class FileRunStore implements RunStore, AutoCloseable {
     }
 
     /**
-     * Waits until the runs that a written snapshot can name are durable.
+     * Waits until the runs that a written snapshot can name are durable. If their disk fails or does not respond, the snapshot gets their
+     * content instead.
      *
-     * @throws IOException if one cannot be written, if the disk does not respond, or if the caller has stopped
+     * @throws IOException if that affects a reseal, whose content is on that disk, or if the caller has stopped
      */
-    public void awaitDurable(long ticket, BooleanSupplier stopped) throws IOException {
+    public void awaitDurable(long ticket, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
         table.imagesWritten();
-        awaitWritten(run -> run.isNeededFrom(ticket), stopped);
+        boolean waits = true;
+        for (StoredRun run : table.retry(each -> each.isNeededFrom(ticket))) {
+            try {
+                if (waits) {
+                    awaitWritten(run, stopped);
+                    continue;
+                }
+            } catch (IOException unwritten) {
+                if (stopped.getAsBoolean()) {
+                    throw unwritten;
+                }
+                LOG.warn("the snapshot includes the sealed events that have no file: {}", unwritten.getMessage());
+                waits = false;
+            }
+            if (!copyContent(run.id, snapshot)) {
+                awaitWritten(run, stopped);
+            }
+        }
         folder.writeRequired(table.required());
     }
 
-    private void awaitWritten(Predicate<StoredRun> wanted, BooleanSupplier stopped) throws IOException {
-        for (StoredRun run : table.retry(wanted)) {
-            while (!table.isFinished(run)) {
-                if (stopped.getAsBoolean()) {
-                    throw new IOException("the server is closing");
-                }
-                if (!awaitProgress() && !stepped && stalledNanos() > STALL_NANOS_MAX) {
-                    throw new IOException("the disk of " + folder.path() + " does not respond");
-                }
+    /** Returns false if the content is not in memory. */
+    private boolean copyContent(RunId id, ContentSink sink) throws IOException {
+        StoredRun run = table.pin(id);
+        try {
+            RunBufferPool.Buffer content = run.content;
+            if (content != null) {
+                sink.run(id, content.address(), run.length);
+            }
+            return content != null;
+        } finally {
+            table.unpin(run);
+        }
+    }
+
+    private void awaitWritten(StoredRun run, BooleanSupplier stopped) throws IOException {
+        while (!table.isFinished(run)) {
+            if (stopped.getAsBoolean()) {
+                throw new IOException("the server is closing");
+            }
+            if (!awaitProgress() && !stepped && stalledNanos() > STALL_NANOS_MAX) {
+                throw new IOException("the disk of " + folder.path() + " does not respond");
             }
         }
     }

@@ -433,7 +433,7 @@ final class RunTable {
         }
     }
 
-    /** Frees all memory that is not pinned. Unwritten runs are dropped, because the log has their events. */
+    /** Frees all memory that is not pinned. Unwritten runs are dropped, because the log or the snapshot has their events. */
     synchronized void close() {
         closed = true;
         new ArrayList<>(unwritten).forEach(this::freeUnlessPinned);

@@ -112,6 +112,20 @@ class HistoryFullSyncTest {
     }
 
     @Test
+    void aRunThatThePrimaryCannotWriteArrivesInItsSnapshot() {
+        RunId run = RunId.random(pair.random);
+        pair.primaryFiles.fillUpFor(file -> file.toString().contains(run.toString()));
+        source().add(run, RUN_BYTES, address -> RawMemory.fill(address, RUN_BYTES, (byte) 7));
+        source().retain(run, RUN_BYTES);
+
+        pair.runUntil(() -> pair.shown && pair.isSame());
+        var _ = target().step();
+
+        assertThat(source().isStored(run)).isFalse();
+        assertThat(target().isStored(run)).isTrue();
+    }
+
+    @Test
     void copyingTheFilesMayOutlastTheKeptLog() {
         List<RunId> runs = seal(8);
         pair.primary.log().holds().limit(1);

@@ -135,7 +135,7 @@ class FileRunStoreTest {
                 throw new IllegalStateException("no buffer");
             });
 
-            assertThatThrownBy(() -> store.awaitDurable(store.beginSnapshot(), () -> false))
+            assertThatThrownBy(() -> store.send(RUN))
                     .isInstanceOf(IOException.class)
                     .hasMessageContainingAll(RUN.toString(), "no buffer");
             assertThat(store.hasDiskSpace()).isFalse();

@@ -11,6 +11,7 @@ import io.synap.protocol.tiering.RunStore;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
+import io.synap.replication.snapshot.SnapshotInfo;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** History files exist as long as a start can need them, and not much longer. */
@@ -106,12 +108,7 @@ class HistoryDurabilityTest {
             node.trimTo(RUN_EVENTS - 5);
             node.snapshot();
             node.settle();
-            newest = node.persistence
-                    .manifest()
-                    .manifest()
-                    .snapshots()
-                    .getFirst()
-                    .path(DIRECTORY);
+            newest = newestSnapshot(node).path(DIRECTORY);
         }
         // A restart has no record of the release.
         try (HistoryNode node = new HistoryNode(files, 2)) {
@@ -223,9 +220,7 @@ class HistoryDurabilityTest {
             assertThat(node.runs.hasDiskSpace()).isFalse();
             assertThat(node.runs.stats().writeErrors()).isPositive();
             assertThat(files.list(folder.path())).isEmpty();
-            assertThatThrownBy(node::snapshot)
-                    .hasMessageContaining(run.toString())
-                    .hasMessageContaining("No space");
+            assertThat(node.runs.isStored(run)).isFalse();
             assertThat(node.ids()).hasSize(RUN_EVENTS);
         }
         try (HistoryNode node = new HistoryNode(files, 2)) {
@@ -237,6 +232,82 @@ class HistoryDurabilityTest {
         try (HistoryNode node = new HistoryNode(files, 3)) {
             assertThat(node.ids()).hasSize(RUN_EVENTS);
         }
+    }
+
+    @Test
+    void snapshotsAndBackupsContainTheRunsThatCannotBeWritten() throws IOException {
+        Path backup = Path.of("/backup");
+        files.fillUpFor(file -> file.startsWith(folder.path()));
+        HistoryNode node = new HistoryNode(files, 1);
+        List<RunId> runs = List.of(node.appendRun(), node.appendRun());
+        node.snapshot();
+        assertThat(node.backup(backup).warnings()).isEmpty();
+        files.cutPower();
+        node.abandon();
+        files.restorePower(new Random(1));
+        files.fillUpFor(_ -> false);
+
+        for (Path directory : List.of(DIRECTORY, backup)) {
+            try (HistoryNode restarted = new HistoryNode(files, directory, true, 2)) {
+                assertThat(restarted.persistence.recovery().replayed()).isZero();
+                assertThat(restarted.ids()).hasSize(2 * RUN_EVENTS);
+                restarted.snapshot();
+                assertThat(new RunFolder(files, directory).list()).containsExactlyInAnyOrderElementsOf(runs);
+                assertThat(newestSnapshot(restarted).bytes()).isLessThan(RUN_EVENTS * HistoryNode.EVENT_BYTES / 2);
+            }
+        }
+    }
+
+    @Test
+    void damageToARunInASnapshotIsFound() throws IOException {
+        files.fillUpFor(file -> file.startsWith(folder.path()));
+        SnapshotInfo snapshot;
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.snapshot();
+            snapshot = newestSnapshot(node);
+        }
+        files.flip(snapshot.path(DIRECTORY), 8 * (snapshot.bytes() / 2));
+
+        assertThatThrownBy(() -> new HistoryNode(files, 2)).hasMessageContaining("checksum of the block");
+        var _ = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1)).repair(DIRECTORY);
+        try (HistoryNode node = new HistoryNode(files, 3)) {
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aTrimFreesAFullHistoryDisk() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.settle();
+            files.fillUpFor(file -> file.startsWith(folder.path()));
+            node.appendRun();
+            node.trimTo(RUN_EVENTS);
+
+            node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
+
+            assertThat(folder.list()).isEmpty();
+            assertThat(node.ids()).hasSize(RUN_EVENTS);
+        }
+    }
+
+    @Test
+    void aResealThatCannotBeWrittenPreventsSnapshots() throws IOException {
+        try (HistoryNode node = new HistoryNode(files, 1)) {
+            node.appendRun();
+            node.settle();
+            files.fillUpFor(file -> file.startsWith(folder.path()));
+            node.appendRun();
+            node.remove(2);
+            RunId resealed = node.reseal();
+
+            assertThatThrownBy(node::snapshot).hasMessageContainingAll(String.valueOf(resealed), "No space");
+        }
+    }
+
+    private static SnapshotInfo newestSnapshot(HistoryNode node) {
+        return node.persistence.manifest().manifest().snapshots().getFirst();
     }
 
     @Test
@@ -258,18 +329,7 @@ class HistoryDurabilityTest {
     void aHangingHistoryDiskStopsNeitherTheLogNorTheShutdown() throws IOException {
         CountDownLatch hanging = new CountDownLatch(1);
         CountDownLatch resumed = new CountDownLatch(1);
-        FileStore disk = (FileStore) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
-                    if (method.getName().equals("create") && ((Path) arguments[0]).startsWith(folder.path())) {
-                        hanging.countDown();
-                        resumed.await();
-                    }
-                    try {
-                        return method.invoke(files, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+        FileStore disk = hangingDisk(hanging, resumed);
         try {
             try (HistoryNode node = new HistoryNode(disk, DIRECTORY, false, 1)) {
                 node.appendRun();
@@ -287,6 +347,44 @@ class HistoryDurabilityTest {
         } finally {
             resumed.countDown();
         }
+    }
+
+    /** A disk counts as hung after 30 seconds. */
+    @Test
+    @Tag("nightly")
+    void snapshotsTrimTheLogWhileTheHistoryDiskHangs() throws IOException {
+        CountDownLatch resumed = new CountDownLatch(1);
+        try {
+            try (HistoryNode node = new HistoryNode(hangingDisk(new CountDownLatch(1), resumed), DIRECTORY, false, 1)) {
+                node.appendRun();
+                node.appendRun();
+                node.snapshot();
+                node.snapshot();
+                assertThat(filesWith(HistoryNode.marker(2)))
+                        .allMatch(file -> file.toString().endsWith(".snapshot"));
+            }
+            try (HistoryNode node = new HistoryNode(files, 2)) {
+                assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
+            }
+        } finally {
+            resumed.countDown();
+        }
+    }
+
+    /** The creation of a history file waits until the disk is resumed. */
+    private FileStore hangingDisk(CountDownLatch hanging, CountDownLatch resumed) {
+        return (FileStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("create") && ((Path) arguments[0]).startsWith(folder.path())) {
+                        hanging.countDown();
+                        resumed.await();
+                    }
+                    try {
+                        return method.invoke(files, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     private List<Path> filesWith(String text) throws IOException {
