@@ -105,7 +105,7 @@ public final class LogAnalysisService implements ExtensionService {
         new LogTicketCommands(store).register(handlers);
         new BottleneckCommands(store, calculations).register(handlers);
         ReportExporter exports = new ReportExporter(store, knowledge);
-        new LogExportCommands(store, exports).register(handlers);
+        new LogExportCommands(store, index, exports).register(handlers);
         ShareLinkCommands shares = new ShareLinkCommands(store, exports, context.get(SharePasswordHasher.class));
         shares.register(handlers);
         projects = new LogProjectCommands(store, sources, files);

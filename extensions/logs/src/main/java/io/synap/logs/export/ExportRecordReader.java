@@ -9,6 +9,7 @@ import io.synap.client.room.RoomInfo;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.ingest.upload.UploadedFileMetadata;
 import io.synap.logs.query.index.LogSearchCriteria;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.query.records.LogRecordQuery;
 import io.synap.logs.query.records.LogRecordQuery.Found;
 import io.synap.logs.store.LogProjectRooms;
@@ -18,7 +19,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EpochSequenceNumbers;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records that are stored when an export's scan starts, in ingestion order. Unlike a selection for a
@@ -34,6 +37,9 @@ final class ExportRecordReader {
     private static final long ALL = Long.MAX_VALUE;
 
     private final LogProjectStore store;
+    /** Null to read all days. */
+    private final @Nullable LogSearchIndex index;
+
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
     private final Predicate<Found> text;
@@ -42,8 +48,14 @@ final class ExportRecordReader {
     private final long countMax;
 
     private ExportRecordReader(
-            LogProjectStore store, String project, ObjectNode filters, long receivedMillisMax, long countMax) {
+            LogProjectStore store,
+            @Nullable LogSearchIndex index,
+            String project,
+            ObjectNode filters,
+            long receivedMillisMax,
+            long countMax) {
         this.store = store;
+        this.index = index;
         this.receivedMillisMax = receivedMillisMax;
         this.countMax = countMax;
         rooms = store.rooms(project);
@@ -52,8 +64,8 @@ final class ExportRecordReader {
     }
 
     /** @param filters with {@code q}; other arguments are ignored */
-    static ExportRecordReader of(LogProjectStore store, String project, ObjectNode filters) {
-        return new ExportRecordReader(store, project, filters, ALL, ALL);
+    static ExportRecordReader of(LogProjectStore store, LogSearchIndex index, String project, ObjectNode filters) {
+        return new ExportRecordReader(store, index, project, filters, ALL, ALL);
     }
 
     /** Those that an analysis of a file or a range has read. */
@@ -62,6 +74,7 @@ final class ExportRecordReader {
         boolean isOfFile = !analysis.file().isEmpty();
         return new ExportRecordReader(
                 store,
+                null,
                 analysis.project(),
                 isOfFile ? filters.put("source", analysis.file()) : filters,
                 isOfFile ? ALL : analysis.endedMs(),
@@ -88,13 +101,15 @@ final class ExportRecordReader {
      */
     <E extends Exception> long forEach(Reader<E> reader, BooleanSupplier goesOn) throws E {
         RoomInfo room;
+        LongUnaryOperator skip;
         long first;
         EventPage<byte[]> page;
         // What the retention removes between these calls is no loss: the export starts after that.
         int starts = 0;
         do {
             room = rooms.records().info();
-            first = query.firstOffset(rooms, room);
+            skip = skipping(room);
+            first = skip.applyAsLong(query.firstOffset(rooms, room));
             page = page(first);
         } while (++starts < STARTS_MAX
                 && room.length() > 0
@@ -116,9 +131,19 @@ final class ExportRecordReader {
                 }
                 return count;
             }
-            page = page(page.nextOffset().orElseThrow());
+            long next = page.nextOffset().orElseThrow();
+            long wanted = skip.applyAsLong(next);
+            events += EpochSequenceNumbers.count(next, wanted);
+            page = page(wanted);
         }
         return -1;
+    }
+
+    /** After a purge nothing is skipped, because the offsets do not tell how many events that would be. */
+    private LongUnaryOperator skipping(RoomInfo room) {
+        return index == null || purged(room) != 0
+                ? LongUnaryOperator.identity()
+                : index.skipping(rooms.project(), room, query.fromMillis(), query.toMillis());
     }
 
     /** Whether these are all events that the room had from an offset on. */

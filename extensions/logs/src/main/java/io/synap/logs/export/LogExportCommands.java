@@ -13,6 +13,7 @@ import io.synap.extension.text.LowerCaseEnum;
 import io.synap.logs.analysis.report.CompletedAnalysis;
 import io.synap.logs.analysis.signal.LogSourceNameLookup;
 import io.synap.logs.descriptor.LogExportDescriptors;
+import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
@@ -23,10 +24,12 @@ import java.time.temporal.ChronoUnit;
 /** The routes that export analyses and records. Thread-safe. */
 public final class LogExportCommands {
     private final LogProjectStore store;
+    private final LogSearchIndex index;
     private final ReportExporter exports;
 
-    public LogExportCommands(LogProjectStore store, ReportExporter exports) {
+    public LogExportCommands(LogProjectStore store, LogSearchIndex index, ReportExporter exports) {
         this.store = store;
+        this.index = index;
         this.exports = exports;
     }
 
@@ -43,7 +46,7 @@ public final class LogExportCommands {
     private ExtensionReply ofRecords(ExtensionRequest request, ExportFormat format) {
         request.checkRange();
         ExportDownload download = new ExportDownload(request, format, store.newRedactor());
-        ExportRecordReader records = ExportRecordReader.of(store, request.project(), request.arguments());
+        ExportRecordReader records = ExportRecordReader.of(store, index, request.project(), request.arguments());
         String time = store.clock()
                 .instant()
                 .truncatedTo(ChronoUnit.SECONDS)

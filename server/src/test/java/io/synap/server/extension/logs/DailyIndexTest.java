@@ -12,7 +12,10 @@ import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.store.LogIndexSettings;
 import io.synap.logs.store.RawLineBatch;
 import io.synap.server.Eventually;
+import io.synap.server.data.stream.UncachedHistoryServer;
 import io.synap.server.extension.LogServerFixture;
+import io.synap.server.extension.LogsBudgetTest;
+import io.synap.server.lifecycle.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;
@@ -151,6 +154,7 @@ class DailyIndexTest {
             fill(manyDays);
             assertThat(namesIn(index())).isEqualTo(partitions(0, DAYS));
             compare(manyDays);
+            compareExports(manyDays);
             assertThat(mappedPartitions()).hasSizeLessThanOrEqualTo(8 + 2);
 
             int purged = 7 + random.nextInt(4);
@@ -178,12 +182,39 @@ class DailyIndexTest {
                 each.await((2L * DAYS - 8) * LINES);
             }
             compare(manyDays);
+            compareExports(manyDays);
             // The first day stays as long as another project has records in it.
             Eventually.untilAskingRarely(() -> namesIn(index()).size() == DAYS - 1);
             assertThat(neighbour.find("paid")).containsExactly("order 1 paid in full");
             manyDays.server().delete(neighbour.path("?hard=true")).ok();
             Eventually.untilAskingRarely(() -> namesIn(index()).equals(partitions(2, DAYS)));
             aFullPartitionRollsOver(manyDays, (2L * DAYS - 8) * LINES);
+        }
+    }
+
+    @Test
+    void anExportReadsNoHistoryOfDaysWithoutItsTimes() throws IOException {
+        SearchFixture shop = start("0");
+        try (LogServerFixture server = shop.server()) {
+            server.store().save(server.store().newProject(project, 1));
+            shop.upload(LogsBudgetTest.lines(150).strip());
+            Eventually.until(
+                    () -> server.store().rooms(project).records().history().sealedBytes() > 0);
+            // Sealing stops, so that the next record stays in memory, and the snapshot waits for the files.
+            server.send("PUT", shop.path(""), "{\"memory_bytes\":0}").ok();
+            TestServer.persistence(server.server()).snapshots().snapshotNow().join();
+            clock.now = START.plus(Duration.ofDays(1));
+            shop.upload(recordTime(0) + " INFO late");
+            shop.await(151);
+            UncachedHistoryServer.dropCache(TestServer.node(server.server()));
+            IOUtils.rm(folder.resolve("data/history"));
+
+            assertThat(shop.ask("/export/jsonl", "from=0", "to=" + recordTime(1))
+                            .text()
+                            .lines())
+                    .singleElement()
+                    .asString()
+                    .contains("INFO late");
         }
     }
 
@@ -278,6 +309,20 @@ class DailyIndexTest {
                     .as("seed %d, %s, days %d to %d", SEED, text, from, to)
                     .containsExactlyElementsOf(answers(oneDay, from, to, text));
         }
+    }
+
+    private void compareExports(SearchFixture manyDays) {
+        for (int day : List.of(3, 6, DAYS - 1)) {
+            assertThat(exported(manyDays, day)).isNotEmpty().isEqualTo(exported(oneDay, day));
+        }
+    }
+
+    private static List<String> exported(SearchFixture each, int day) {
+        return each.ask("/export/csv", "from=" + recordTime(day), "to=" + recordTime(day + 1), "columns=body")
+                .text()
+                .lines()
+                .skip(1)
+                .toList();
     }
 
     private static List<String> answers(SearchFixture each, int fromDay, int toDay, String text) {

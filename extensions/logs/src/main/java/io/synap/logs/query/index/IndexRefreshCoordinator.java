@@ -41,6 +41,10 @@ final class IndexRefreshCoordinator {
         return view;
     }
 
+    synchronized LogIndexView view() {
+        return view;
+    }
+
     private boolean isPaused() {
         return status.state() == LogIndexStatus.State.PAUSED;
     }

@@ -11,6 +11,7 @@ import io.synap.logs.store.LogProjectStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,6 +111,19 @@ public final class LogSearchIndex implements AutoCloseable {
                 .mapToLong(event ->
                         Math.max(1, store.nowMillis() - event.timestamp().toEpochMilli()))
                 .sum();
+    }
+
+    /**
+     * Maps an offset of a project's room to the first one from there on that can have records of a range of milliseconds. It skips whole
+     * days of ingestion, and only those that are indexed. It neither starts the index nor waits for it.
+     */
+    public synchronized LongUnaryOperator skipping(String project, RoomInfo room, long fromMillis, long toMillis) {
+        ProjectCoverage coverage = refreshCoordinator == null
+                ? ProjectCoverage.NONE
+                : refreshCoordinator.view().of(project, room);
+        long from = LogSearchCriteria.nanos(fromMillis, 0);
+        long to = LogSearchCriteria.nanos(toMillis, 0);
+        return offset -> Math.min(coverage.skip(offset, from, to), room.nextOffset());
     }
 
     /** The current indexing lag. */

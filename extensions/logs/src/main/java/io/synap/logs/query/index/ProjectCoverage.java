@@ -82,6 +82,18 @@ record ProjectCoverage(RoomState room, List<Slice> slices, List<SurveyedDay> sur
                                         day.range.overlapsOffsets(gap) && day.range.overlapsTimes(fromNanos, toNanos)));
     }
 
+    /** The first offset from this one on that is in no slice without records from one time to before another. */
+    long skip(long offset, long fromNanos, long toNanos) {
+        long next = offset;
+        for (Slice each : slices) {
+            BatchRange range = each.range();
+            if (range.first() <= next && next < range.next() && !range.overlapsTimes(fromNanos, toNanos)) {
+                next = range.next();
+            }
+        }
+        return next;
+    }
+
     /** The number of events in the tail. At least 1 until the index has passed the offsets that a crash has skipped. */
     long tail(RoomInfo other) {
         return count(Math.max(next(), RoomState.of(other).first), other.nextOffset(), other);

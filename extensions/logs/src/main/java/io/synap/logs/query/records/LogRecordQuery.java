@@ -151,6 +151,15 @@ public final class LogRecordQuery {
         hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
+    public long fromMillis() {
+        return fromMillis;
+    }
+
+    /** Not included. */
+    public long toMillis() {
+        return toMillis;
+    }
+
     /** Skips history that cannot match, so that a scan of the last hour or the last file does not read days from the disk. */
     public long firstOffset(LogProjectRooms rooms, RoomInfo room) {
         Optional<String> id = rooms.records().history().sealedBytes() == 0
