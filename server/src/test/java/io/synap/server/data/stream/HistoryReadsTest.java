@@ -89,10 +89,11 @@ class HistoryReadsTest extends SealedRoomFixture {
     void sealingIsNoChangeForClients() throws Exception {
         UncachedHistoryServer.append(server.connect(), "late", 0, 600);
 
+        // First, because a change of the configuration replaces the reserve that delays the seal.
+        server.call("CONFIG SET notify-keyspace-events KA");
         server.store().change(new RunStoreOptions(0, Long.MAX_VALUE / 2));
         server.call("SCONFIGURE late MEMORYBYTES 1");
         server.call("XDEL r 1-0");
-        server.call("CONFIG SET notify-keyspace-events KA");
         String cursor = server.ask("GET /changes").at("/metadata/cursor").asText();
         RespClient notified = server.send("PSUBSCRIBE __keyspace@0__:*");
         notified.receive();
