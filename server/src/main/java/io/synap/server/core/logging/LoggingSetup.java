@@ -95,6 +95,7 @@ public final class LoggingSetup {
     private static void add(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
         AsyncLogAppender queue = new AsyncLogAppender(context, name, output, counts);
         queue.addFilter(new DuplicateWarningFilter());
+        queue.addFilter(new ConnectionResetFilter());
         queue.start();
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
     }

@@ -18,6 +18,7 @@ import io.synap.server.config.LoggingConfig;
 import io.synap.server.config.SynapConfig;
 import io.synap.server.core.tracing.RequestSpan;
 import io.synap.server.core.tracing.RequestTracer;
+import io.vertx.core.net.impl.ConnectionBase;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,6 +62,16 @@ class LoggingSetupTest {
         assertThat(line.get("last").asBoolean()).isTrue();
         assertThat(line.get("peer").asText()).isEqualTo("a\"b");
         assertThat(line.get("request_id").asText()).isEqualTo("r-1");
+    }
+
+    @Test
+    void resetByAPeerIsNoError() {
+        configure();
+        Logger vertx = context.getLogger(ConnectionBase.class);
+        vertx.error("recvAddress(..) failed with error(-104): Connection reset by peer");
+        vertx.error("Connection reset");
+        vertx.error("Cannot reserve direct buffer memory");
+        assertThat(lines()).singleElement().asString().contains("direct buffer memory");
     }
 
     @Test
