@@ -132,6 +132,13 @@ final class AckedWriteVerifier {
         }
     }
 
+    /** The consumer was told that the writes between these two, which it has received in turn, are missing. */
+    synchronized void reportedMissing(long after, long before) {
+        Map<Long, Entry> skipped = open.subMap(after, false, Math.max(after, before), false);
+        skipped.forEach((_, _) -> findings.add(Kind.EXCUSED));
+        skipped.clear();
+    }
+
     /**
      * Gives up the writes that were acknowledged before this time, and that the consumer has passed by this many. Time
      * alone proves nothing while the servers are away or the consumer is behind.

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -170,11 +171,18 @@ final class MessagingSoakLoads {
         AckedWriteVerifier verifier =
                 run.verifier(subscriber, run.outages()::unheard).withValues(channel, AckedWriteVerifier.PADDING_MAX);
         AtomicLong last = new AtomicLong(-1);
+        AtomicBoolean hasReconnected = new AtomicBoolean();
         Listening listening = Live.forEach(consumer.pubsub().subscribe(channel), item -> {
             if (item instanceof PubSubItem.Message<String> message) {
                 long number = AckedWriteVerifier.number(message.payload());
+                if (hasReconnected.getAndSet(false)) {
+                    verifier.reportedMissing(last.get(), number);
+                }
                 inOrder(subscriber, last.getAndSet(number), number);
                 verifier.received(message.payload());
+            } else if (item instanceof PubSubItem.Reconnected && run.plan().busyMachine()) {
+                // A member that has stepped down reloads its data, which can take long after the election.
+                hasReconnected.set(true);
             }
         });
         watch(subscriber, listening.ended());

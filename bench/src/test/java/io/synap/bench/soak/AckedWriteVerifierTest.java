@@ -39,6 +39,21 @@ class AckedWriteVerifierTest {
     }
 
     @Test
+    void onlyAReportedGapIsExcused() throws Exception {
+        for (int i = 0; i < 6; i++) {
+            ledger.write((_, _) -> {});
+        }
+        ledger.found(1);
+        ledger.reportedMissing(1, 4);
+        ledger.found(4);
+        ledger.found(5);
+        ledger.end();
+
+        assertThat(findings.faults()).containsExactly("keys: write 0 was acknowledged and is lost");
+        assertThat(findings.count(Kind.EXCUSED)).isEqualTo(2);
+    }
+
+    @Test
     void writeWithoutAnswerMayBeMissing() {
         assertThatIOException()
                 .isThrownBy(() -> ledger.write((_, _) -> {
