@@ -51,6 +51,7 @@ final class LuaCApi {
     private static final MethodHandle TO_BOOLEAN = NativeLuaLoader.leaf("lua_toboolean", "(JI)I");
     private static final MethodHandle TO_TEXT = NativeLuaLoader.function("lua_tolstring", "(JIJ)J");
     private static final MethodHandle TO_THREAD = NativeLuaLoader.leaf("lua_tothread", "(JI)J");
+    private static final MethodHandle TO_POINTER = NativeLuaLoader.leaf("lua_topointer", "(JI)J");
     private static final MethodHandle PUSH_NIL = NativeLuaLoader.leaf("lua_pushnil", "(J)V");
     private static final MethodHandle PUSH_BOOLEAN = NativeLuaLoader.leaf("lua_pushboolean", "(JI)V");
     private static final MethodHandle PUSH_NUMBER = NativeLuaLoader.leaf("lua_pushnumber", "(JD)V");
@@ -271,6 +272,14 @@ final class LuaCApi {
     static long toThread(long state, int index) {
         try {
             return (long) TO_THREAD.invokeExact(state, index);
+        } catch (Throwable fault) {
+            throw new IllegalStateException(fault);
+        }
+    }
+
+    static long toPointer(long state, int index) {
+        try {
+            return (long) TO_POINTER.invokeExact(state, index);
         } catch (Throwable fault) {
             throw new IllegalStateException(fault);
         }

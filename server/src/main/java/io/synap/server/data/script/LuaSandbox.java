@@ -48,6 +48,7 @@ final class LuaSandbox {
         all.put("own.resume", _ -> frame.push(control.enter(frame)));
         all.put("own.suspended", _ -> suspended());
         all.put("own.guard", _ -> guard());
+        all.put("own.compiled", LuaVarargStackCheck::add);
         all.put("own.registered", _ -> register());
         all.put("math.random", _ -> random());
         all.put("math.randomseed", _ -> seed());

@@ -263,6 +263,7 @@ local function compile(code, name)
     read = read + 1024
     return sub(code, read - 1023, read)
   end, name)
+  if chunk then own.compiled(chunk) end
   return chunk and setfenv(chunk, environment), problem
 end
 

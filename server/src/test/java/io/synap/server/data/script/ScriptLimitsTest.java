@@ -9,6 +9,8 @@ import io.synap.server.transport.resp.RespTestServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -403,5 +405,22 @@ class ScriptLimitsTest {
                         .toList());
         assertThat(client.call("FUNCTION", "RESTORE", new String(payload, StandardCharsets.ISO_8859_1)))
                 .contains("all libraries together");
+    }
+
+    /** Each pcall has a small stack of its own, which the omitted parameters and the locals together exceed. */
+    @Test
+    void varargFunctionIsCalledWithoutItsManyParameters() throws IOException {
+        String function = "local function outer() return function(%s, ...) local %s return select('#', ...) end end"
+                .formatted(names("p", 90), names("v", 90));
+        String calls = " local f = outer() for i = 1, 2000 do assert(select(2, pcall(f)) == 0) end"
+                + " return f(unpack({}, 1, 93))";
+
+        assertThat(eval(function + calls)).isEqualTo(":3\r\n");
+        assertThat(client.call("EVAL", "return loadstring(ARGV[1])()", "0", function + calls))
+                .isEqualTo(":3\r\n");
+    }
+
+    private static String names(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(i -> prefix + i).collect(Collectors.joining(", "));
     }
 }

@@ -1,0 +1,44 @@
+package io.synap.server.data.script;
+
+import io.synap.protocol.memory.RawMemory;
+
+/**
+ * Prevents a heap overflow in Lua 5.1.5. A call of a vararg function checks the size of the stack before it pushes the omitted
+ * parameters. It checks again only if the function needs the table {@code arg} of Lua 5.0, so this class sets that flag. Stateless.
+ */
+final class LuaVarargStackCheck {
+    /** So many omitted parameters fit into the spare slots at the end of every stack. */
+    private static final int HARMLESS_PARAMETERS = 3;
+
+    /** The offset of the prototype in LClosure. */
+    private static final int PROTOTYPE = 32;
+
+    // Offsets in Proto.
+    private static final int NESTED = 32;
+    private static final int NESTED_COUNT = 88;
+    private static final int PARAMETERS = 113;
+    private static final int VARARG_FLAGS = 114;
+
+    private static final int NEEDS_ARG = 4;
+
+    private LuaVarargStackCheck() {}
+
+    /** Changes the compiled chunk that is the first argument, and all functions in it. */
+    static int add(LuaStackFrame frame) {
+        addTo(RawMemory.getLong(LuaCApi.toPointer(frame.state, 1) + PROTOTYPE));
+        return 0;
+    }
+
+    /** The parser limits the nesting to 200 levels. */
+    private static void addTo(long prototype) {
+        int flags = RawMemory.getUnsignedByte(prototype + VARARG_FLAGS);
+        if (flags != 0 && RawMemory.getUnsignedByte(prototype + PARAMETERS) > HARMLESS_PARAMETERS) {
+            RawMemory.putByte(prototype + VARARG_FLAGS, (byte) (flags | NEEDS_ARG));
+        }
+        long nested = RawMemory.getLong(prototype + NESTED);
+        int count = RawMemory.getInt(prototype + NESTED_COUNT);
+        for (long i = 0; i < count; i++) {
+            addTo(RawMemory.getLong(nested + i * Long.BYTES));
+        }
+    }
+}
