@@ -58,10 +58,8 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         DiskFileStore files = new DiskFileStore();
         SecureRandom random = new SecureRandom();
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, folder);
-        EngineOptions sizes = new EngineOptions(
-                HashSeed.of(files, folder, random),
-                LruLfuMode.LRU,
-                Math.toIntExact(config.limits().valueBytesMax()));
+        EngineOptions sizes =
+                new EngineOptions(HashSeed.of(files, folder, random), LruLfuMode.LRU, EngineOptions.VALUE_BYTES_LIMIT);
         try (StorageEngine engine = new StorageEngine(sizes);
                 ClusterQuorumRecovery recovery =
                         new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {

@@ -1,10 +1,15 @@
 package io.synap.server.config;
 
+import java.util.OptionalLong;
+
 /** The section {@code limits}: limits of requests and stored objects. */
 @ConfigSection("Request and storage limits. A request above a limit is refused with an error that names " + "it.")
 public record LimitsConfig(
-        @Setting(value = "32mb", range = "1kb..64mb", about = "Maximum size of a value.")
-        long valueBytesMax,
+        @Setting(
+                value = "auto",
+                range = "1kb..64mb",
+                about = "Maximum size of a value; auto is 32mb, or 16mb if memory.max is below 64mb at the start.")
+        OptionalLong valueBytesMax,
 
         @Setting(
                 value = "0",
@@ -62,4 +67,15 @@ public record LimitsConfig(
                 value = "1000",
                 range = "1..100000",
                 about = "Maximum number of members of an exclusive consumer group.")
-        int groupMembersMax) {}
+        int groupMembersMax) {
+
+    /** The least that {@code auto} gives to {@link #valueBytesMax}. */
+    static final long SMALL_VALUE_BYTES = 16L << 20;
+
+    private static final long USUAL_VALUE_BYTES = 32L << 20;
+
+    /** With little memory, one value of the usual maximum would evict nearly all keys. */
+    long valueBytesMaxFor(long memoryBytesMax) {
+        return valueBytesMax.orElse(memoryBytesMax < 2 * USUAL_VALUE_BYTES ? SMALL_VALUE_BYTES : USUAL_VALUE_BYTES);
+    }
+}

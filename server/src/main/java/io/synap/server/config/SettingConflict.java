@@ -15,9 +15,6 @@ record SettingConflict(List<String> paths, String message) {
     /** The maximum size of a command in addition to key and value. */
     private static final long COMMAND_OVERHEAD_BYTES = 1024;
 
-    /** A query buffer that holds half of the default is accepted, and then limits values. */
-    private static final long VALUE_BYTES_DEFAULT = 32L << 20;
-
     /** All conflicts in a configuration. */
     static List<SettingConflict> of(SynapConfig config) {
         List<SettingConflict> conflicts = new ArrayList<>();
@@ -118,7 +115,8 @@ record SettingConflict(List<String> paths, String message) {
     private static void sizes(SynapConfig config, List<SettingConflict> conflicts) {
         PersistenceConfig log = config.persistence();
         LimitsConfig limits = config.limits();
-        long value = limits.valueBytesMax() == VALUE_BYTES_DEFAULT ? VALUE_BYTES_DEFAULT / 2 : limits.valueBytesMax();
+        // A query buffer that holds only the smaller default is accepted, and then limits values.
+        long value = limits.valueBytesMax().orElse(LimitsConfig.SMALL_VALUE_BYTES);
         long command = value + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
         atLeast(
                 conflicts,

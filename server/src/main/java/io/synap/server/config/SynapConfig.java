@@ -98,4 +98,9 @@ public record SynapConfig(
                 ? memory.max().orElseGet(() -> ContainerMemory.memberBudgetBytes(hasGrid()))
                 : memory.limitBytes();
     }
+
+    /** The maximum size of a value in bytes. */
+    public int valueBytesMax() {
+        return Math.toIntExact(limits.valueBytesMaxFor(memoryLimitBytes()));
+    }
 }

@@ -104,10 +104,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 ? ReplicaOfState.at(new DiskFileStore(), kept.dir(), primary)
                 : new ReplicaOfState("", primary, false, ShardSequenceVector.ZERO);
         long hashSeed = hashSeed(config, random);
-        StorageEngine engine = new StorageEngine(new EngineOptions(
-                hashSeed,
-                tracking(config.memory().policy()),
-                Math.toIntExact(config.limits().valueBytesMax())));
+        StorageEngine engine = new StorageEngine(
+                new EngineOptions(hashSeed, tracking(config.memory().policy()), config.valueBytesMax()));
         try {
             NodePersistence persistence = kept.enabled()
                     ? NodePersistence.open(

@@ -119,7 +119,7 @@ class ClusterUpgradeTest {
         members.write("last", "1");
         members.awaitOnAll("last", "1");
         assertThat(members.callItself(other, "STRLEN", "large19")).isEqualTo((long) value.length());
-        Eventually.until(() -> members.get(other).log().contains("limits.value_bytes_max: 1kb instead of 32mb"));
+        Eventually.until(() -> members.get(other).log().contains("limits.value_bytes_max: 1kb instead of auto"));
         assertThat(members.status(leader)).contains("limits.queues_max: 1 instead of 10000");
     }
 }

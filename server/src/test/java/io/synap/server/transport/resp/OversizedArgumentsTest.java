@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,5 +48,12 @@ final class OversizedArgumentsTest {
     @ValueSource(strings = {"XPENDING room", "XINFO CONSUMERS room"})
     void errorShowsOnlyTheStartOfALongName(String command) throws IOException {
         assertThat(call(command, List.of("x".repeat(1 << 20))).length()).isLessThan(70_000);
+    }
+
+    @Test
+    void configGetHasALimitOfPatterns() throws IOException {
+        assertThat(call("CONFIG GET", Collections.nCopies(1000, "maxclients"))).startsWith("*2\r\n");
+        assertThat(call("CONFIG GET", Collections.nCopies(1001, "*"))).startsWith("-LIMITREACHED CONFIG GET");
+        assertThat(call("CONFIG GET", List.of("*[" + "x".repeat(1 << 16)))).startsWith("-LIMITREACHED CONFIG GET");
     }
 }

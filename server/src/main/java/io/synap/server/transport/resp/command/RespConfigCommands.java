@@ -1,5 +1,7 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -16,6 +18,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** CONFIG: shows and changes settings by their names in Redis. Confined to one event loop. */
 final class RespConfigCommands {
+    // Each pattern is compared with every name, on the event loop.
+    private static final int PATTERNS_MAX = 1000;
+    private static final int PATTERNS_BYTES_MAX = 16 * 1024;
+
     private final RespAdminOperations admin;
     private final RespSharedState shared;
 
@@ -39,12 +45,23 @@ final class RespConfigCommands {
     }
 
     private void get(RespCommandContext call) {
+        if (call.count() - 2 > PATTERNS_MAX || call.arguments().bytesFrom(2) > PATTERNS_BYTES_MAX) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "CONFIG GET takes at most " + PATTERNS_MAX + " patterns, with " + PATTERNS_BYTES_MAX
+                            + " bytes together");
+        }
         Map<String, String> found = new LinkedHashMap<>();
         for (int i = 2; i < call.count(); i++) {
             found.putAll(admin.configGet(call.text(i).toLowerCase(Locale.ROOT)));
         }
         // The configuration has 0 where the system selected the port.
         found.computeIfPresent("port", (name, configured) -> Integer.toString(shared.port()));
+        // It follows memory.max at the start, which can have changed since.
+        found.computeIfPresent(
+                "proto-max-bulk-len",
+                (name, configured) ->
+                        Integer.toString(call.loop().settings().limits().bulkBytesMax()));
         RespReplyEncoder reply = call.reply();
         reply.map(found.size());
         found.forEach((name, value) -> {
