@@ -305,6 +305,10 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return source == kind && names.contains(sourceName);
     }
 
+    boolean readsRoom() {
+        return source == Source.ROOM;
+    }
+
     Bytes sourceName() {
         return sourceName;
     }

@@ -7,6 +7,7 @@ import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -23,6 +24,7 @@ import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperationCodec;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,11 @@ public final class ShardTopicStore implements DataTypeStore {
     private final SingleWriterCounter topicCount = new SingleWriterCounter();
     private final SingleWriterCounter groupCount = new SingleWriterCounter();
 
+    /** For each shard, the number of groups that read a room of it. */
+    private final int[] roomReaders = new int[HashSlots.SHARDS];
+
+    private volatile long roomShards;
+
     public ShardTopicStore(Parts parts) {
         units = parts.units();
         topics = new NameTable<>(parts.hashSeed());
@@ -73,6 +80,11 @@ public final class ShardTopicStore implements DataTypeStore {
     /** The number of groups. From any thread. */
     public long groupCount() {
         return groupCount.get();
+    }
+
+    /** The shards of the rooms that groups read; bit i is shard i. From any thread. */
+    public long roomShards() {
+        return roomShards;
     }
 
     /** The topic with this name, null if there is none. */
@@ -129,7 +141,7 @@ public final class ShardTopicStore implements DataTypeStore {
     /** The names of the rooms that groups read. */
     public List<Bytes> roomsOfGroups() {
         return StreamSupport.stream(groups.all().spliterator(), false)
-                .filter(group -> group.reads(Source.ROOM, Set.of(group.sourceName())))
+                .filter(ExclusiveConsumerGroup::readsRoom)
                 .map(ExclusiveConsumerGroup::sourceName)
                 .toList();
     }
@@ -271,8 +283,17 @@ public final class ShardTopicStore implements DataTypeStore {
         groups.add(group);
         units.add(group);
         sessions.addAll(group.members());
-        groupCount.add(1);
+        count(group, 1);
         usedBytes.add(group.usedBytes());
+    }
+
+    private void count(ExclusiveConsumerGroup group, int change) {
+        groupCount.add(change);
+        if (group.readsRoom()) {
+            int shard = HashSlots.shardOf(group.sourceName().toArray());
+            roomReaders[shard] += change;
+            roomShards = roomReaders[shard] > 0 ? roomShards | 1L << shard : roomShards & ~(1L << shard);
+        }
     }
 
     private @Nullable ErrorCode deleteGroup(long name, int length) {
@@ -284,7 +305,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.remove(group);
         group.members().forEach(sessions::remove);
         groups.remove(group);
-        groupCount.add(-1);
+        count(group, -1);
         usedBytes.add(-group.usedBytes());
         return null;
     }
@@ -482,5 +503,7 @@ public final class ShardTopicStore implements DataTypeStore {
         usedBytes.reset();
         topicCount.reset();
         groupCount.reset();
+        Arrays.fill(roomReaders, 0);
+        roomShards = 0;
     }
 }

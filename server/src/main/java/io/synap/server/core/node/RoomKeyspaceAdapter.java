@@ -116,7 +116,8 @@ public final class RoomKeyspaceAdapter {
 
     /** Executes an operation that a room was in the way of. */
     OperationOutcome write(int index, long operation, OperationResultSink sink, OperationOutcome outcome) {
-        access.begin(1L << index | withExclusiveGroups(EncodedOperation.database(operation)));
+        long groupShards = EncodedOperation.database(operation) == 0 ? withExclusiveGroups(1L << index) : 0;
+        access.begin(1L << index | unlocked(groupShards));
         try {
             StreamRoom room = conflictingRoom(access.shard(index), operation);
             if (room == null) {
@@ -296,19 +297,42 @@ public final class RoomKeyspaceAdapter {
     /** The exclusive groups that read one of these rooms of database 0. Their shards join the transaction. */
     public List<Bytes> exclusiveGroups(Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
-        long shards = rooms.isEmpty() ? 0 : withExclusiveGroups(0);
-        access.transaction.locks.takeMore(shards);
+        long roomShards = 0;
+        for (Bytes room : rooms) {
+            roomShards |= 1L << HashSlots.shardOf(room.toArray());
+        }
+        long shards = withExclusiveGroups(roomShards);
+        access.transaction.locks.takeMore(unlocked(shards));
         for (long rest = shards; rest != 0; rest &= rest - 1) {
             groups.addAll(node.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.ROOM, rooms));
         }
         return groups;
     }
 
-    /** The shards that have exclusive groups which can read rooms of this database. */
-    private long withExclusiveGroups(int database) {
+    /**
+     * Lets a transaction remove any room of its shards: it locks the shards of their exclusive groups. Call it before the first write.
+     *
+     * @throws ShardBusyException if one of them is held
+     */
+    public void lockExclusiveGroups() {
+        long roomShards = 0;
+        for (long rest = access.transaction.locks.held(); rest != 0; rest &= rest - 1) {
+            Shard shard = node.shard(Long.numberOfTrailingZeros(rest));
+            roomShards |= shard.streams().roomCount() != 0 ? 1L << shard.index() : 0;
+        }
+        access.transaction.locks.takeMore(unlocked(withExclusiveGroups(roomShards)));
+    }
+
+    /** A script may use a shard that is locked for its exclusive groups, although it has declared no key there. */
+    private long unlocked(long shards) {
+        return shards & ~access.transaction.locks.held();
+    }
+
+    /** The shards with exclusive groups that read a room of these shards. While those are locked, no further one joins them. */
+    private long withExclusiveGroups(long roomShards) {
         long shards = 0;
-        for (int index = 0; database == 0 && index < HashSlots.SHARDS; index++) {
-            shards |= node.shard(index).topics().groupCount() > 0 ? 1L << index : 0;
+        for (int index = 0; roomShards != 0 && index < HashSlots.SHARDS; index++) {
+            shards |= (node.shard(index).topics().roomShards() & roomShards) != 0 ? 1L << index : 0;
         }
         return shards & node.groups().served();
     }

@@ -855,18 +855,19 @@ public final class ShardAccessor {
     }
 
     /**
-     * Admits the first write of a script.
+     * Admits the first write of a script, or a transaction that has a script and other writes.
      *
      * @param mayGrow whether its command can add data
-     * @throws SynapException OUT_OF_MEMORY
+     * @throws SynapException OUT_OF_MEMORY, DISK_FULL
      */
     public void admitScript(boolean mayGrow) {
         if (mayGrow) {
             // As in Redis. A first write that adds nothing, such as an overwrite, would let all later ones exceed the
             // maximum.
             admitEntry(1, 0, 0);
-        } else if (!transaction.isAdmitted) {
-            admission.admitFirstRemoval();
+        }
+        if (!transaction.isAdmitted) {
+            admission.admitScript();
         }
     }
 

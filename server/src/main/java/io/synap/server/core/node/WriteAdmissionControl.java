@@ -187,11 +187,14 @@ final class WriteAdmissionControl {
     }
 
     /**
-     * Admits the first write of a script if it is a removal, after which the script may grow. Half of the overcommit limit is kept for
-     * the scripts that have begun, so that none stops between a removal and its insertion.
+     * Admits the first write of a script, after which the script may grow in any family. Half of the overcommit limit is kept for the
+     * scripts that have begun, so that none stops between a removal and its insertion.
      */
-    void admitFirstRemoval() {
-        if (fits(1, false) || logCapacity() != LogCapacity.ENOUGH) {
+    void admitScript() {
+        if (logCapacity() != LogCapacity.ENOUGH) {
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        }
+        if (fits(1, false)) {
             return;
         }
         refresh();
@@ -200,8 +203,8 @@ final class WriteAdmissionControl {
                 && (familiesFree < 0 || -free > node.engine().evictableBytes(budget.effectivePolicy()))) {
             throw LimitHitCounter.MEMORY.refuses(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
-                    "scripts have exceeded memory.max by 32 MiB; delete data with commands, or with the flag"
-                            + " allow-oom"));
+                    "scripts have exceeded " + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
+                            + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
         }
     }
 
@@ -262,7 +265,9 @@ final class WriteAdmissionControl {
         boolean hasSealed = true;
         while (hasSealed && !fits(need, ofKeys)) {
             long missing = need - (ofKeys ? free : Math.min(free, familiesFree));
-            hasSealed = node.history().freeMemory(missing, need > 0 && missing > overdraft, access);
+            // An admitted transaction cannot be repeated: this command would fail, and its others would run.
+            boolean mayWait = need > 0 && missing > overdraft && !access.transaction.isAdmitted;
+            hasSealed = node.history().freeMemory(missing, mayWait, access);
             refreshUnlessDiskFull();
         }
     }

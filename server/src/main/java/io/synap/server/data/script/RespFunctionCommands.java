@@ -57,7 +57,7 @@ final class RespFunctionCommands {
                                 -2,
                                 "Describe the libraries; the options are LIBRARYNAME and WITHCODE.",
                                 this::list)
-                        .add("STATS", 2, "Describe the oldest long function, and count the libraries.", this::stats)
+                        .add("STATS", 2, "Describe the long functions, and count the libraries.", this::stats)
                         .add(
                                 "KILL",
                                 2,
@@ -269,25 +269,13 @@ final class RespFunctionCommands {
 
     private void stats(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        LongRunningScript running = scripts.jobs(true).stream().findFirst().orElse(null);
-        reply.map(2);
+        List<LongRunningScript> running = scripts.jobs(true);
+        reply.map(running.size() > 1 ? 3 : 2);
         reply.bulk("running_script");
-        if (running == null) {
+        if (running.isEmpty()) {
             reply.nullBulk();
         } else {
-
-            // The arguments are data of another client.
-            int shown = call.allowed().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)
-                    ? running.arguments().size()
-                    : 2;
-            reply.map(3);
-            reply.field("name", running.function());
-            reply.bulk("command");
-            reply.array(shown);
-            for (int i = 0; i < shown; i++) {
-                reply.bulk(running.arguments().get(i));
-            }
-            reply.field("duration_ms", running.millis());
+            describe(call, running.getFirst());
         }
         Collection<FunctionLibrary> all = libraries.all().values();
         reply.bulk("engines");
@@ -298,5 +286,26 @@ final class RespFunctionCommands {
         reply.field(
                 "functions_count",
                 all.stream().mapToInt(library -> library.functions().size()).sum());
+        if (running.size() > 1) {
+            reply.bulk("other_running_scripts");
+            reply.array(running.size() - 1);
+            running.stream().skip(1).forEach(each -> describe(call, each));
+        }
+    }
+
+    private static void describe(RespCommandContext call, LongRunningScript running) {
+        // The arguments are data of another client.
+        int shown = call.allowed().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)
+                ? running.arguments().size()
+                : 2;
+        RespReplyEncoder reply = call.reply();
+        reply.map(3);
+        reply.field("name", running.function());
+        reply.bulk("command");
+        reply.array(shown);
+        for (int i = 0; i < shown; i++) {
+            reply.bulk(running.arguments().get(i));
+        }
+        reply.field("duration_ms", running.millis());
     }
 }

@@ -101,6 +101,12 @@ final class ScriptRunner {
         beginTransaction(call, shards);
         LuaInterpreter running = interpreter();
         try {
+            if (!scripts.allowsUndeclaredKeys()) {
+                if (!readsOnly) {
+                    access.rooms().lockExclusiveGroups();
+                }
+                access.transaction().restrictTo(shards);
+            }
             if (calls == null) {
                 calls = new ScriptCommandExecutor(call.loop(), running.control());
             }
@@ -141,7 +147,6 @@ final class ScriptRunner {
             call.loop().node().longScriptLocks().ensureNonePaused();
         }
         access.begin(declaredShards);
-        access.transaction().restrictTo(declaredShards);
     }
 
     private static void checkFlags(RespCommandContext call, Set<ScriptFlag> flags, boolean isReadCommand) {

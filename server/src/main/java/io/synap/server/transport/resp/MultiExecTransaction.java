@@ -2,6 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -51,6 +52,7 @@ public final class MultiExecTransaction {
     private int slot = CrossSlotCheck.NONE;
     private boolean usesAll;
     private boolean writes;
+    private boolean hasWritingScript;
     private boolean publishes;
     private boolean failed;
 
@@ -115,6 +117,7 @@ public final class MultiExecTransaction {
         }
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         writes |= command.writes();
+        hasWritingScript |= spec.family() == CommandFamily.SCRIPT && spec.mayWrite();
         growth += grows;
         messageGrowth += spec.domain() == PermissionDomain.KV ? 0 : grows;
         boolean undeclared = UNDECLARED.contains(spec.redisName());
@@ -166,6 +169,10 @@ public final class MultiExecTransaction {
         if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
             return;
         }
+        boolean admitsScript = writes && hasWritingScript;
+        if (admitsScript) {
+            access.admitScript(false);
+        }
         if (messageGrowth > 0) {
             access.admit(messageGrowth);
         }
@@ -176,7 +183,10 @@ public final class MultiExecTransaction {
         long replyLimit = call.reply().limit();
         access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
-            if (growth > 0) {
+            if (writes) {
+                access.rooms().lockExclusiveGroups();
+            }
+            if (growth > 0 || admitsScript) {
                 access.transaction().markAdmitted();
             }
             if (watch != null && watch.isBroken(access)) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -123,6 +124,36 @@ class HistoryLimitsTest {
 
             assertThat(appends.get()).isTrue();
             assertThat(server.redis.call("XLEN", "r")).isEqualTo(48L * EVENTS_PER_MB);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void transactionsWaitAsAWholeWhileTheWriterOfFilesHangs() throws Exception {
+        try (HistoryServer server =
+                new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000")) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            NodeHistory history = server.node().history();
+            CompletableFuture<Void> disk = new CompletableFuture<>();
+            server.store().onWritten(disk::join);
+            FutureTask<Boolean> transactions = new FutureTask<>(() -> {
+                for (int i = 0; !disk.isDone(); i++) {
+                    server.redis.call("MULTI");
+                    server.redis.call("XADD", "r", "*", "v", value(i));
+                    server.redis.call("DEL", "pending");
+                    assertThat(server.redis.call("EXEC")).asString().matches("\\[\\d+-\\d+, 0]");
+                }
+                return true;
+            });
+            Thread.ofPlatform().start(transactions);
+
+            try {
+                Eventually.until(() -> transactions.isDone() || (!history.canSeal() && history.waits() > 1));
+            } finally {
+                disk.complete(null);
+            }
+
+            assertThat(transactions.get()).isTrue();
         }
     }
 

@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.ShardLock;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.TopicOperation.CreateGroup;
+import io.synap.protocol.operation.TopicOperation.Source;
+import io.synap.protocol.operation.TopicOperation.Strategy;
 import io.synap.server.Eventually;
+import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.transport.resp.RawRespConnection;
@@ -118,6 +123,83 @@ class ParallelScriptsTest {
         assertThat(second.reply()).startsWith("-ERR Script killed");
     }
 
+    @Test
+    void functionStatsShowsAllLongFunctions() throws IOException {
+        first.call("FUNCTION", "LOAD", """
+            #!lua name=spin
+            local function spin() while true do end end
+            redis.register_function('one', spin)
+            redis.register_function('two', spin)
+            """);
+        startTogether(List.of("FCALL", "one", "1", "a"), List.of("FCALL", "two", "1", "b"));
+
+        String stats = third.call("FUNCTION", "STATS");
+
+        assertThat(third.call("FUNCTION", "KILL")).isEqualTo("+OK\r\n");
+        assertThat(first.reply() + second.reply()).contains("killed");
+        assertThat(stats).contains("\none\r", "\ntwo\r");
+    }
+
+    @Test
+    void scriptRemovesItsStreamBesideTheExclusiveGroupOfAnother() throws IOException {
+        createRoomWithGroup("other", "b");
+        first.call("XADD", "a", "*", "f", "v");
+
+        assertThat(first.call("EVAL", "return redis.call('del', KEYS[1])", "1", "a"))
+                .isEqualTo(":1\r\n");
+        assertThat(groupCount("b")).isEqualTo(1);
+    }
+
+    @Test
+    void scriptRemovesItsStreamWithItsExclusiveGroupButUsesNoKeyThere() throws IOException {
+        createRoomWithGroup("a", "b");
+
+        assertThat(first.call("EVAL", "return redis.call('incr', 'b')", "1", "a"))
+                .startsWith(REFUSED);
+        assertThat(first.call("EVAL", "return redis.call('expire', KEYS[1], 100)", "1", "a"))
+                .isEqualTo(":1\r\n");
+        assertThat(first.call("EVAL", "return redis.call('del', KEYS[1])", "1", "a"))
+                .isEqualTo(":1\r\n");
+        assertThat(groupCount("b")).isZero();
+    }
+
+    @Test
+    void transactionThatRemovesAStreamWaitsForTheShardOfItsExclusiveGroup() throws IOException {
+        createRoomWithGroup("a", "b");
+        second.send(RawRespConnection.encode(List.of("EVAL", LONG, "1", "b", "go")));
+        Eventually.until(server.node().longScriptLocks()::isAnyHeld);
+        first.call("MULTI");
+        first.call("INCR", "{a}:removals");
+        first.call("DEL", "a");
+
+        first.send("EXEC\r\n");
+        // It has the same event loop, which has read EXEC by its second reply.
+        third.call("PING");
+        third.call("PING");
+        third.call("SUBSCRIBE", "go");
+
+        assertThat(second.reply()).isEqualTo(":2\r\n");
+        assertThat(first.reply()).isEqualTo("*2\r\n:1\r\n:1\r\n");
+        assertThat(groupCount("b")).isZero();
+    }
+
+    private void createRoomWithGroup(String room, String group) throws IOException {
+        first.call("XADD", room, "*", "f", "v");
+        OperationBatch batch = new OperationBatch();
+        batch.add(new CreateGroup(Bytes.utf8(group), Source.ROOM, Bytes.utf8(room), 1, Strategy.STICKY, 1000));
+        ShardAccessor access = server.node().newAccess();
+        assertThat(access.batches().writeAll(batch, 0)).isTrue();
+        access.endBatch();
+    }
+
+    private long groupCount(String name) {
+        return server.node()
+                .engine()
+                .shard(Long.numberOfTrailingZeros(shardOf(name)))
+                .topics()
+                .groupCount();
+    }
+
     /** No script starts after another has yielded, so both are kept waiting for their shards first. */
     private void startTogether(List<String> ofA, List<String> ofB) throws IOException {
         ShardAccessor access = server.node().newAccess();
@@ -132,7 +214,8 @@ class ParallelScriptsTest {
         } finally {
             access.commit();
         }
-        Eventually.until(() -> server.scripts().jobs(false).size() == 2);
+        Eventually.until(
+                () -> server.scripts().jobs(ofA.getFirst().equals("FCALL")).size() == 2);
     }
 
     private static boolean has(StackTraceElement[] stack, Class<?> type) {

@@ -143,4 +143,34 @@ final class TransactionMemoryTest {
         assertThat(client.reply()).contains("limits.transaction_bytes_max");
         assertThat(client.call("EXISTS", key)).isEqualTo(":0\r\n");
     }
+
+    @Test
+    void scriptsThatBeginWithAKeyAreRefusedBeforeItAtTheLimitOfMessages() throws IOException {
+        budget.change(1000L * MIB, EvictionPolicy.NOEVICTION);
+        budget.boundFamilies(1);
+        String send = "redis.call('INCR', 'sent') local text = ('x'):rep(ARGV[1])"
+                + " for i = 1, 8 do redis.call('XADD', 'room', '*', 'f', text) end";
+
+        for (int i = 0; i < 20; i++) {
+            eval(send, MIB / 2);
+        }
+
+        assertThat(eval("return redis.call('XLEN', 'room') - 8 * redis.call('GET', 'sent')", ""))
+                .isEqualTo(":0\r\n");
+        assertThat(client.call("INCR", "sent")).startsWith(":");
+    }
+
+    @Test
+    void transactionsWithAScriptAtTheOvercommitLimitAreRefusedBeforeTheirRemoval() throws IOException {
+        eval("for i = 1, 20 do redis.call('RPUSH', 'list', i) end", "");
+        leaveFree(0);
+
+        for (int i = 0; i < 20; i++) {
+            exec(client, "LPOP list", "EVAL redis.call(ARGV[1],ARGV[2],2^22,0) 0 SETRANGE " + i);
+        }
+
+        assertThat(eval("return redis.call('LLEN', 'list') + #redis.call('KEYS', '[0-9]*')", ""))
+                .isEqualTo(":20\r\n");
+        assertThat(client.call("LLEN", "list")).isNotEqualTo(":20\r\n");
+    }
 }

@@ -283,9 +283,18 @@ final class TransactionHandlers {
 
     /** Refuses the whole transaction if what it stores does not fit. Otherwise only its removals and acknowledgements would happen. */
     private void admit(List<PlannedStep> planned) {
-        if (planned.stream().anyMatch(each -> each.effective().writes())) {
+        boolean writes = planned.stream().anyMatch(each -> each.effective().writes());
+        if (writes) {
             // A node that has stopped writing would refuse each command, in a transaction that has succeeded.
             access.ensureServing();
+            access.rooms().lockExclusiveGroups();
+        }
+        boolean admitsScript = writes
+                && planned.stream()
+                        .map(PlannedStep::effective)
+                        .anyMatch(spec -> spec.family() == CommandFamily.SCRIPT && spec.mayWrite());
+        if (admitsScript) {
+            access.admitScript(false);
         }
         if (planned.stream().mapToLong(this::returnedBytes).sum() > RESULTS_BYTES_MAX) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
@@ -303,7 +312,7 @@ final class TransactionHandlers {
         if (ofKeys > 0) {
             access.admitEntry(ofKeys + ofMessages, 0, 0);
         }
-        if (ofKeys + ofMessages > 0) {
+        if (ofKeys + ofMessages > 0 || admitsScript) {
             access.transaction().markAdmitted();
         }
     }
