@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -12,6 +13,8 @@ import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -29,6 +32,9 @@ final class InProcessRespCall implements RespCaller {
     private @Nullable SlicedCommandProgress progress;
     private @Nullable SuspendedCommand suspension;
     private boolean hasChanged;
+    /** Whether it is a script that has written, or a long one that may have. */
+    private boolean hasScriptEffects;
+
     private boolean awaitsLog;
     private boolean hasBegun;
     /** The memory of requests that it has taken for a reply that is being collected. */
@@ -72,6 +78,10 @@ final class InProcessRespCall implements RespCaller {
             if (!awaitsLog) {
                 call.handle(command);
             }
+            hasScriptEffects = command.spec().family() == CommandFamily.SCRIPT
+                    && command.spec().keys().any()
+                    && command.spec().mayWrite()
+                    && (suspension != null || access.changes() != changes);
             if (!awaitsLog && !call.isPostponed() && suspension == null) {
                 complete(reply);
             }
@@ -151,7 +161,20 @@ final class InProcessRespCall implements RespCaller {
     }
 
     private void complete(RespReplyEncoder reply) {
-        result.complete(toArray(reply));
+        byte[] encoded = toArray(reply);
+        result.complete(hasScriptEffects && encoded[0] == '-' ? withoutRetry(encoded) : encoded);
+    }
+
+    /** A code that invites a retry says that nothing has changed, so such an error becomes a plain error of the script. */
+    private static byte[] withoutRetry(byte[] error) {
+        String line = new String(error, 1, error.length - 1, StandardCharsets.ISO_8859_1);
+        String prefix = line.split("[ \r]", 2)[0];
+        boolean invitesRetry = Arrays.stream(ErrorCode.values())
+                .filter(code -> code.retryIsSafe() && code.respPrefix().equals(prefix))
+                .anyMatch(code -> !prefix.equals("ERR") || line.startsWith("ERR " + code.message()));
+        return invitesRetry
+                ? ("-ERR the script may have written before it failed: " + line).getBytes(StandardCharsets.ISO_8859_1)
+                : error;
     }
 
     private byte[] toArray(RespReplyEncoder reply) {

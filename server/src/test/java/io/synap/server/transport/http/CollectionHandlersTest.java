@@ -121,6 +121,17 @@ class CollectionHandlersTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {0, 10_000_000})
+    void errorOfAScriptThatHasWrittenInvitesNoRetry(int steps) throws IOException {
+        String call = "redis.call {'args':['EVAL','%s return redis.error_reply([[OOM no memory]])',0]}";
+
+        assertThat(ask(call.formatted(""))).isEqualTo("OUT_OF_MEMORY");
+        assertThat(ask(call.formatted(
+                        "redis.call([[INCR]], [[n]]) redis.call([[DEL]], [[n]]) for i=1," + steps + " do end")))
+                .isEqualTo("INVALID_ARGUMENT");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
     void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
         ask("kv.set {'key':'own','value':'zero'}");
