@@ -7,7 +7,6 @@ import io.synap.engine.family.SingleWriterCounter;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.NameTable;
 import io.synap.engine.index.NameTableEntry;
-import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -24,7 +23,6 @@ import io.synap.protocol.operation.TopicOperation.Source;
 import io.synap.protocol.operation.TopicOperationCodec;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -54,12 +52,7 @@ public final class ShardTopicStore implements DataTypeStore {
     private final Map<Bytes, Integer> partitionCounts = new ConcurrentHashMap<>();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final SingleWriterCounter topicCount = new SingleWriterCounter();
-    private final SingleWriterCounter groupCount = new SingleWriterCounter();
-
-    /** For each shard, the number of groups that read a room of it. */
-    private final int[] roomReaders = new int[HashSlots.SHARDS];
-
-    private volatile long roomShards;
+    private final ExclusiveGroupCounts groupCounts = new ExclusiveGroupCounts();
 
     public ShardTopicStore(Parts parts) {
         units = parts.units();
@@ -79,12 +72,12 @@ public final class ShardTopicStore implements DataTypeStore {
 
     /** The number of groups. From any thread. */
     public long groupCount() {
-        return groupCount.get();
+        return groupCounts.total();
     }
 
     /** The shards of the rooms that groups read; bit i is shard i. From any thread. */
     public long roomShards() {
-        return roomShards;
+        return groupCounts.roomShards();
     }
 
     /** The topic with this name, null if there is none. */
@@ -283,17 +276,8 @@ public final class ShardTopicStore implements DataTypeStore {
         groups.add(group);
         units.add(group);
         sessions.addAll(group.members());
-        count(group, 1);
+        groupCounts.add(group, 1);
         usedBytes.add(group.usedBytes());
-    }
-
-    private void count(ExclusiveConsumerGroup group, int change) {
-        groupCount.add(change);
-        if (group.readsRoom()) {
-            int shard = HashSlots.shardOf(group.sourceName().toArray());
-            roomReaders[shard] += change;
-            roomShards = roomReaders[shard] > 0 ? roomShards | 1L << shard : roomShards & ~(1L << shard);
-        }
     }
 
     private @Nullable ErrorCode deleteGroup(long name, int length) {
@@ -305,7 +289,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.remove(group);
         group.members().forEach(sessions::remove);
         groups.remove(group);
-        count(group, -1);
+        groupCounts.add(group, -1);
         usedBytes.add(-group.usedBytes());
         return null;
     }
@@ -502,8 +486,6 @@ public final class ShardTopicStore implements DataTypeStore {
         sessions.clear();
         usedBytes.reset();
         topicCount.reset();
-        groupCount.reset();
-        Arrays.fill(roomReaders, 0);
-        roomShards = 0;
+        groupCounts.reset();
     }
 }

@@ -3,7 +3,11 @@ package io.synap.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -40,5 +44,14 @@ class ContainerMemoryTest {
                 .isEqualTo(76);
         assertThatThrownBy(() -> ContainerMemory.budget(256 << 20, 64 << 20, 32 << 20, true))
                 .hasMessageContaining("at least 512 MB");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"63mb, auto, 16", "64mb, auto, 32", "30mb, 32mb, 32"})
+    void largestValueIsSmallerWithLittleMemory(String memory, String setting, int megabytes, @TempDir Path folder) {
+        List<String> sets = List.of("memory.max=" + memory, "limits.value_bytes_max=" + setting);
+
+        assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueBytesMax())
+                .isEqualTo(megabytes << 20);
     }
 }

@@ -52,20 +52,7 @@ class SettingsTest {
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
                                 new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000)),
-                        new LimitsConfig(
-                                OptionalLong.empty(),
-                                0,
-                                1 << 20,
-                                64 << 10,
-                                1000,
-                                10_000,
-                                300_000,
-                                1 << 20,
-                                10_000,
-                                100_000,
-                                10_000,
-                                1000,
-                                1000),
+                        defaultLimits(),
                         new ScriptsConfig(30_000, 2000, 64 << 20, true),
                         new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
                         new MetricsConfig(true, "synap_", Map.of(), true, 100),
@@ -120,6 +107,12 @@ class SettingsTest {
                 10_000,
                 128,
                 "mymaster");
+    }
+
+    private static LimitsConfig defaultLimits() {
+        OptionalLong auto = OptionalLong.empty();
+        return new LimitsConfig(
+                auto, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000, 1000, 1000);
     }
 
     private static HttpConfig defaultHttp() {
@@ -345,15 +338,6 @@ class SettingsTest {
         assertThat(config.http().idleTimeoutSeconds()).isEqualTo(5400);
         assertThat(config.expiry().intervalMillis()).isEqualTo(1000);
         assertThat(config.persistence().dir()).isAbsolute().endsWithRaw(Path.of("synap"));
-    }
-
-    @Test
-    void largestValueIsSmallerWithLittleMemory() {
-        assertThat(load(Map.of(), List.of("memory.max=63mb")).valueBytesMax()).isEqualTo(16 << 20);
-        assertThat(load(Map.of(), List.of("memory.max=64mb")).valueBytesMax()).isEqualTo(32 << 20);
-        assertThat(load(Map.of(), List.of("memory.max=30mb", "limits.value_bytes_max=32mb"))
-                        .valueBytesMax())
-                .isEqualTo(32 << 20);
     }
 
     @Test
