@@ -52,7 +52,7 @@ public final class ShardTopicStore implements DataTypeStore {
     private final Map<Bytes, Integer> partitionCounts = new ConcurrentHashMap<>();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final SingleWriterCounter topicCount = new SingleWriterCounter();
-    private final SingleWriterCounter groupCount = new SingleWriterCounter();
+    private final ExclusiveGroupCounts groupCounts = new ExclusiveGroupCounts();
 
     public ShardTopicStore(Parts parts) {
         units = parts.units();
@@ -72,7 +72,12 @@ public final class ShardTopicStore implements DataTypeStore {
 
     /** The number of groups. From any thread. */
     public long groupCount() {
-        return groupCount.get();
+        return groupCounts.total();
+    }
+
+    /** The shards of the rooms that groups read; bit i is shard i. From any thread. */
+    public long roomShards() {
+        return groupCounts.roomShards();
     }
 
     /** The topic with this name, null if there is none. */
@@ -129,7 +134,7 @@ public final class ShardTopicStore implements DataTypeStore {
     /** The names of the rooms that groups read. */
     public List<Bytes> roomsOfGroups() {
         return StreamSupport.stream(groups.all().spliterator(), false)
-                .filter(group -> group.reads(Source.ROOM, Set.of(group.sourceName())))
+                .filter(ExclusiveConsumerGroup::readsRoom)
                 .map(ExclusiveConsumerGroup::sourceName)
                 .toList();
     }
@@ -271,7 +276,7 @@ public final class ShardTopicStore implements DataTypeStore {
         groups.add(group);
         units.add(group);
         sessions.addAll(group.members());
-        groupCount.add(1);
+        groupCounts.add(group, 1);
         usedBytes.add(group.usedBytes());
     }
 
@@ -284,7 +289,7 @@ public final class ShardTopicStore implements DataTypeStore {
         units.remove(group);
         group.members().forEach(sessions::remove);
         groups.remove(group);
-        groupCount.add(-1);
+        groupCounts.add(group, -1);
         usedBytes.add(-group.usedBytes());
         return null;
     }
@@ -481,6 +486,6 @@ public final class ShardTopicStore implements DataTypeStore {
         sessions.clear();
         usedBytes.reset();
         topicCount.reset();
-        groupCount.reset();
+        groupCounts.reset();
     }
 }

@@ -52,9 +52,7 @@ class SettingsTest {
                                 16 << 20,
                                 new SnapshotConfig(512 << 20, 3600, 64 << 20),
                                 new HistoryConfig(OptionalLong.empty(), OptionalLong.empty(), 10_000)),
-                        new LimitsConfig(
-                                32 << 20, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000,
-                                1000, 1000),
+                        defaultLimits(),
                         new ScriptsConfig(30_000, 2000, 64 << 20, true),
                         new PubSubConfig(250_000, 1024, 0, 10_000, 1 << 20, SlowConsumer.DISCONNECT, "off"),
                         new MetricsConfig(true, "synap_", Map.of(), true, 100),
@@ -109,6 +107,12 @@ class SettingsTest {
                 10_000,
                 128,
                 "mymaster");
+    }
+
+    private static LimitsConfig defaultLimits() {
+        OptionalLong auto = OptionalLong.empty();
+        return new LimitsConfig(
+                auto, 0, 1 << 20, 64 << 10, 1000, 10_000, 300_000, 1 << 20, 10_000, 100_000, 10_000, 1000, 1000);
     }
 
     private static HttpConfig defaultHttp() {
