@@ -2,9 +2,17 @@ package io.synap.server.extension.logs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.synap.client.room.NewEvent;
+import io.synap.extension.storage.RoomHandle;
+import io.synap.extension.storage.StreamIds;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.logs.query.index.LogIndexSearch;
 import io.synap.logs.query.index.LogSearchCriteria;
+import io.synap.logs.store.MiningCheckpoint;
+import io.synap.server.Eventually;
 import io.synap.server.extension.LogServerFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +20,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** The index as Loki's API and the alerts use it. */
 class LogIndexTest {
@@ -41,6 +50,27 @@ class LogIndexTest {
                         .count(project, SnakeCaseJson.MAPPER.createObjectNode().put("q", "timeout"), TIME)
                         .value())
                 .isEqualTo(2);
+    }
+
+    @Test
+    void theStartMarkOfARoomIsNoUnreadableEvent() {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.synap.logs.query.index.ProjectLogIndexer");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        try {
+            RoomHandle records = server.store().rooms(project).records();
+            String next = StreamIds.next(records.info().lastStreamId());
+            var _ = records.publish(
+                    NewEvent.of(SnakeCaseJson.write(MiningCheckpoint.NONE)).streamId(next));
+            server.post("/api/v1/projects/" + project + "/logs", "a line").ok();
+            Eventually.untilAskingRarely(() ->
+                    server.index().count(project, SnakeCaseJson.object(), TIME).value() == 1);
+        } finally {
+            logger.detachAppender(lines);
+        }
+
+        assertThat(lines.list).noneMatch(line -> line.getFormattedMessage().contains(project));
     }
 
     private List<String> read(

@@ -355,6 +355,10 @@ final class ProjectLogIndexer {
     }
 
     private List<Found> recordsOf(RoomEvent<byte[]> event) {
+        if (event.type().isEmpty()) {
+            // The mark with which the room starts, before its removal.
+            return List.of();
+        }
         try {
             List<Found> records = LogRecordQuery.recordsOf(project, event);
             if (records.size() > LuceneDocumentBuilder.PLACES) {
