@@ -446,8 +446,8 @@ final class HttpWiring implements ServerAdmin {
     }
 
     @Override
-    public List<String> memberHosts() {
-        return cluster == null ? List.of() : cluster.hosts();
+    public List<String> memberAddresses() {
+        return cluster == null ? List.of() : cluster.httpAddresses();
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.synap.server.core.topology.MemberLinks.Event;
 import io.synap.server.process.FaultProxy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.file.Path;
@@ -126,6 +127,18 @@ class MemberClientsTest {
                 "apikey.create",
                 "{'name':'" + name + "','permissions':[{'resource':'" + resource + "','actions':['read','write']}]"
                         + more + "}");
+    }
+
+    @Test
+    void theConsoleMayConnectOnlyToTheHttpPortsOfMembers() throws IOException {
+        Eventually.until(() -> cluster.tracker(follower).servers().size() == 3);
+        URI page = URI.create("http://" + cluster.member(follower).httpAddress() + "/");
+        String policy = page.toURL().openConnection().getHeaderField("content-security-policy");
+
+        assertThat(policy).doesNotContain("*").contains(cluster.member(leader).httpAddress());
+        cluster.followers()
+                .forEach(
+                        name -> assertThat(policy).contains(cluster.member(name).httpAddress()));
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.synap.server.cluster.membership;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.raft.ClusterMember;
 import io.synap.replication.raft.ClusterStatus;
 import io.synap.replication.raft.MemberCapabilities;
 import io.synap.replication.raft.MemberStatus;
@@ -58,9 +57,16 @@ public final class ClusterAdmin {
         return clients.node().groups().self();
     }
 
-    /** The hosts of the members of this shard group, also of those that are down. */
-    public List<String> hosts() {
-        return group.others("").stream().map(ClusterMember::host).distinct().toList();
+    /** The HTTP addresses of the members of this shard group. One that is down is assumed to have the port of this member. */
+    public List<String> httpAddresses() {
+        Map<String, Integer> ports = new HashMap<>();
+        Objects.requireNonNull(clients.node().leadership())
+                .servers()
+                .forEach(each -> ports.put(each.name(), each.ports().http()));
+        return group.others("").stream()
+                .map(each -> each.host() + ":" + ports.getOrDefault(each.name(), ports.getOrDefault(self, 0)))
+                .distinct()
+                .toList();
     }
 
     /**

@@ -73,8 +73,8 @@ public interface ServerAdmin {
     /** @throws io.synap.protocol.error.SynapException NOT_SUPPORTED if the server is no member of a cluster */
     ClusterAdmin cluster();
 
-    /** The hosts of the members of this server's shard group; empty if it is no member of a cluster. */
-    List<String> memberHosts();
+    /** The HTTP addresses of the members of this server's shard group; empty if it is no member of a cluster. */
+    List<String> memberAddresses();
 
     /** The connections of the other transports, each with at least protocol, id and addr. */
     List<Map<String, Object>> clients();

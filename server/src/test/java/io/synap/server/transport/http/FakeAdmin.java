@@ -102,7 +102,7 @@ final class FakeAdmin implements ServerAdmin {
     }
 
     @Override
-    public List<String> memberHosts() {
+    public List<String> memberAddresses() {
         return List.of();
     }
 

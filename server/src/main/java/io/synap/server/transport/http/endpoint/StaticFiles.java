@@ -33,7 +33,7 @@ public final class StaticFiles {
     private static final Pattern NAME = Pattern.compile("[\\w-]{1,64}\\.(" + String.join("|", TYPES.keySet()) + ")");
     private static final String CONNECT_SOURCES = "connect-src 'self'";
     /** A policy cannot name an IPv6 address. */
-    private static final Pattern POLICY_HOST = Pattern.compile("[A-Za-z0-9.-]+");
+    private static final Pattern POLICY_ADDRESS = Pattern.compile("[A-Za-z0-9.-]+:[1-9]\\d*");
 
     private final String folder;
     private final Supplier<String> policy;
@@ -55,18 +55,15 @@ public final class StaticFiles {
         this.read = read;
     }
 
-    /**
-     * The same files, whose scripts may also send requests to these hosts. Any port is allowed, because the policy is fixed when the page
-     * loads, and the HTTP port of a member is unknown while it is down. The supplier must not block.
-     */
-    StaticFiles connectingTo(Supplier<List<String>> hosts) {
-        return new StaticFiles(folder, () -> withConnectSources(policy.get(), hosts.get()), read);
+    /** The same files, whose scripts may also send requests to these addresses, each a host and a port. The supplier must not block. */
+    StaticFiles connectingTo(Supplier<List<String>> addresses) {
+        return new StaticFiles(folder, () -> withConnectSources(policy.get(), addresses.get()), read);
     }
 
-    private static String withConnectSources(String policy, List<String> hosts) {
-        String sources = hosts.stream()
-                .filter(POLICY_HOST.asMatchPredicate())
-                .map(host -> " " + host + ":*")
+    private static String withConnectSources(String policy, List<String> addresses) {
+        String sources = addresses.stream()
+                .filter(POLICY_ADDRESS.asMatchPredicate())
+                .map(address -> " " + address)
                 .collect(Collectors.joining());
         return policy.replace(CONNECT_SOURCES, CONNECT_SOURCES + sources);
     }

@@ -30,7 +30,7 @@ public final class SystemRoutes {
 
     public void register(HttpRouteBinder routes) {
         // The cluster page asks another member while this one is down.
-        routes.addAll(CONSOLE.connectingTo(admin::memberHosts).routes("/", "The console."));
+        routes.addAll(CONSOLE.connectingTo(admin::memberAddresses).routes("/", "The console."));
         routes.add(ServerCommandDescriptors.HEALTH_ROUTE, this::health)
                 .add(ServerCommandDescriptors.LIVE_ROUTE, this::live)
                 .add(ServerCommandDescriptors.READY_ROUTE, this::ready)
