@@ -1,6 +1,8 @@
 package io.synap.alerting;
 
 import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS;
+import static io.synap.extension.storage.ExtensionStorageFlag.RESULTS_ON_DEMAND;
+import static io.synap.extension.storage.ExtensionStorageFlag.URGENT_QUEUE;
 
 import io.synap.alerting.descriptor.AlertRuleDescriptors;
 import io.synap.alerting.descriptor.NotificationDescriptors;
@@ -32,7 +34,13 @@ public final class AlertingExtension implements Extension {
 
     @Override
     public Map<String, Set<ExtensionStorageFlag>> reservedNames() {
-        return Map.of("alerts", Set.of(RESULTS), "alert-history", Set.of(RESULTS));
+        return Map.of(
+                "alerts",
+                Set.of(RESULTS),
+                "alert-history",
+                Set.of(RESULTS_ON_DEMAND),
+                "notifications",
+                Set.of(URGENT_QUEUE));
     }
 
     @Override

@@ -162,7 +162,13 @@ final class JobScheduleCommands {
             after = isUnused || after > now + AHEAD_MAX.toMillis() ? now : Math.max(after, now);
         }
         JobSchedule schedule = given.after(after, paused);
-        var _ = contents.commit(List.of(schedule), List.of());
+        // A change is how an operator relieves full memory, so only growth is refused then.
+        if (scheduler.find(contents, before.id()).isPresent()
+                && given.payload().length() <= before.payload().length()) {
+            contents.update(schedule);
+        } else {
+            var _ = contents.commit(List.of(schedule), List.of());
+        }
         changed.run();
         return schedule;
     }

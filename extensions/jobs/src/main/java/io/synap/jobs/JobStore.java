@@ -206,6 +206,13 @@ final class JobStore {
             refresh();
         }
 
+        /** Changes a type or a schedule, also while the memory is full, and returns when it is on disk. It is fenced as {@link #record} is. */
+        void update(Item item) {
+            createRoom();
+            table.durable().putAfter(lastStreamId, List.of(row(item)));
+            refresh();
+        }
+
         private void createRoom() {
             if (epoch == 0) {
                 table.create();

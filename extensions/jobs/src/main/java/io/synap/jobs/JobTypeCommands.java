@@ -98,7 +98,12 @@ final class JobTypeCommands {
     }
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = save(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE), request);
+        JobType before = JobTypeRegistry.named(contents, request, Permission.CONFIGURE);
+        if (request.has(URL) && !WebhookClient.url(request.text(URL)).equals(before.url())) {
+            // The receiver gets the payloads of the jobs that others have published.
+            before.require(request.caller(), Permission.READ);
+        }
+        JobType type = save(contents, before, request);
         return ExtensionReply.of(JobReplyFieldFilter.to(request, type.id(), json(type), WITHOUT_READ));
     }
 
@@ -122,8 +127,9 @@ final class JobTypeCommands {
             var _ = WebhookSignature.key(type.secret());
             webhooks.check(URI.create(type.url()));
         }
+        // Full memory refuses the queue of a further type.
         runs.configure(type);
-        var _ = contents.commit(List.of(type), List.of());
+        contents.update(type);
         return type;
     }
 

@@ -172,6 +172,20 @@ final class InternalResourcesTest {
     }
 
     @Test
+    void onlyAReaderRedirectsWaitingJobs() {
+        String blind = key("queue:{logs}:jobs:moved", "write", "configure");
+        String first = "'url':'" + server.url("/") + "'}";
+        String other = "{'url':'" + server.url("/other") + "'}";
+        ask(blind, "POST", "jobs", "{'type':'moved','handler':'webhook'," + first)
+                .ok();
+
+        ask(blind, "PUT", "jobs/moved", "{" + first).ok();
+        assertThat(ask(blind, "PUT", "jobs/moved", other).text()).contains("read on queue:{logs}:jobs:moved");
+        ask(operator, "PUT", "jobs/moved", other).ok();
+        ask(operator, "DELETE", "jobs/moved", "").ok();
+    }
+
+    @Test
     void aWaitingJobKeepsItsMessageId() {
         assertThat(waitingJob.path("message_id").asText()).isEqualTo("1");
     }

@@ -18,6 +18,8 @@ public enum ExtensionStorageFlag {
     RESULTS,
     /** As {@link #RESULTS}, but its creation is admitted too. */
     RESULTS_ON_DEMAND,
+    /** Its messages can report full memory. They may use half of the reserve for results, within their share. */
+    URGENT_QUEUE,
     /** The queue of a built-in job. The server consumes it, and it has a reserve while other jobs fill the share. */
     BUILT_IN_QUEUE
 }

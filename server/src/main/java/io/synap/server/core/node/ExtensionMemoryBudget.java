@@ -186,6 +186,10 @@ public final class ExtensionMemoryBudget {
                     && EncodedOperation.valueLength(operation) <= SMALL_BYTES
                     && shard.streams().lacksField(operation, StreamEventFieldFormat.SOURCE, access.now());
             overdraft = check(used.all, entry, room != null, isControl);
+            if (entry.has(ExtensionStorageFlag.URGENT_QUEUE)
+                    && EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH) {
+                overdraft = reserveBytes() / 2;
+            }
             entry.add(growth);
         } finally {
             shard.unlock();

@@ -3,6 +3,7 @@ package io.synap.server.extension.logs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
 import io.synap.extension.storage.ExtensionStorageBudget;
 import io.synap.jobs.JobService;
 import io.synap.logs.mining.worker.LogMiningWorker;
@@ -13,7 +14,14 @@ import io.synap.server.extension.LogServerFixture;
 import io.synap.server.extension.LogsBudgetTest;
 import io.synap.server.lifecycle.TestServer;
 import io.synap.server.lifecycle.extension.ExtensionRuntime;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -97,6 +105,96 @@ class FullMemoryTest {
                 assertThat(server.delete(path).toString()).as(path).startsWith("200");
             }
         }
+    }
+
+    @Test
+    void workCanBeStoppedWhileKeysFillTheMemory() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
+            sendAll(server, "20", """
+                POST /jobs {'type':'t','handler':'worker'}
+                POST /jobs/schedules {'id':'s','type':'t','cron':'@yearly'}
+                POST /projects {'id':'p'}
+                POST /projects/p/streaming/sources {'id':'s','type':'push'}
+                POST /projects/p/alerts/channels {'id':'c','type':'room','room':'told'}
+                POST /projects/p/alerts/rules {'id':'r','type':'pattern','channels':['c']}
+                POST /projects/p/analyses {'wait':true}
+                """);
+            JsonNode share = server.post("/api/v1/projects/p/share", "{\"analysis_id\":\"latest\"}")
+                    .ok();
+            fill(server);
+
+            assertThat(server.get(URI.create(share.path("url").asText()).getPath())
+                            .status())
+                    .isEqualTo(200);
+
+            sendAll(server, "200", """
+                POST /jobs/schedules/s/pause {}
+                PUT /jobs/schedules/s {'cron':'0 0 29 2 *','missed':'skip'}
+                POST /jobs/schedules/HEALTH_CHECK/pause {}
+                PUT /jobs/t {'attempts_max':1}
+                PUT /queues/%7Blogs%7D:jobs:t {'paused':true}
+                PUT /streams/told {'retention':{'count':1}}
+                POST /projects/p/streaming/sources/s/stop {}
+                PUT /projects/p/alerts/rules/r {'enabled':false}
+                PUT /projects/p/alerts/channels/c {'attempts_max':1}
+                DELETE /projects/p/share/SHARE {}
+                """.replace("SHARE", share.path("id").asText()));
+            sendAll(server, "507", """
+                POST /jobs/schedules {'id':'further','type':'t','cron':'@yearly'}
+                PUT /jobs/schedules/s {'payload':'a larger payload'}
+                """);
+            assertThat(server.get("/api/v1/jobs/schedules/s").text()).contains("\"paused\":true", "0 0 29 2 *");
+        }
+    }
+
+    @Test
+    void anAlertIsNotifiedWhileKeysFillTheMemory() throws IOException {
+        CompletableFuture<String> notification = new CompletableFuture<>();
+        HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        receiver.createContext("/", exchange -> {
+            notification.complete(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+            exchange.sendResponseHeaders(204, -1);
+        });
+        receiver.start();
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb", "logs.webhook_hosts=[127.0.0.1]")) {
+            sendAll(server, "201", """
+                POST /projects {'id':'p'}
+                POST /projects/p/alerts/channels {'id':'c','type':'webhook','url':'http://127.0.0.1:PORT'}
+                POST /projects/p/alerts/rules {'id':'r','type':'query','query':'vector(1)','threshold':2,'delay_ms':0,'channels':['c']}
+                """.replace(
+                            "PORT", Integer.toString(receiver.getAddress().getPort())));
+            fill(server);
+
+            sendAll(server, "200", "PUT /projects/p/alerts/rules/r {'threshold':0,'interval_ms':1000}");
+
+            Eventually.untilAskingRarely(() -> {
+                assertThat(server.get("/api/v1/projects/p/alerts/rules/r").text())
+                        .doesNotContain("OUT_OF_MEMORY");
+                return server.get("/api/v1/projects/p/alerts/history").text().contains("firing");
+            });
+            assertThat(notification)
+                    .succeedsWithin(Duration.ofMinutes(1))
+                    .asString()
+                    .contains("alert.firing");
+            sendAll(
+                    server,
+                    "507",
+                    "POST /projects/p/alerts/channels {'id':'d','type':'webhook','url':'" + server.url("/") + "'}");
+            assertThat(server.get("/api/v1/queues").text())
+                    .contains("notifications:p:c")
+                    .doesNotContain("notifications:p:d");
+        } finally {
+            receiver.stop(0);
+        }
+    }
+
+    /** Each line has a method, a path and JSON with single quotes. */
+    private static void sendAll(LogServerFixture server, String status, String requests) {
+        assertThat(requests.lines()).allSatisfy(line -> {
+            String[] parts = line.replace('\'', '"').split(" ", 3);
+            assertThat(server.send(parts[0], "/api/v1" + parts[1], parts[2]).toString())
+                    .startsWith(status);
+        });
     }
 
     @Test
