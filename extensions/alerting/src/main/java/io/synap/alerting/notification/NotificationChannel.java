@@ -48,6 +48,12 @@ record NotificationChannel(
         return type.equals(PAGERDUTY) || type.equals(ALERTMANAGER);
     }
 
+    /** A credential can select the receiver too. */
+    boolean hasReceiverOf(NotificationChannel other) {
+        return List.of(room, url, to, secret, headers)
+                .equals(List.of(other.room, other.url, other.to, other.secret, other.headers));
+    }
+
     String queue() {
         return queue(project, id);
     }

@@ -154,6 +154,12 @@ final class NotificationChannelCommands {
         if (request.has(SECRET)) {
             var _ = WebhookSignature.key(channel.secret());
         }
+        if (!channel.hasReceiverOf(before)
+                && metadata.find(NotificationChannel.KIND, channel.project(), channel.id())
+                        .isPresent()) {
+            // Its rules and its queue send log text to the other receiver.
+            request.caller().require(Permission.READ, channel.project());
+        }
         checkCredentials(before, channel, request);
         channels.check(channel);
         if (!channel.headers().isEmpty()

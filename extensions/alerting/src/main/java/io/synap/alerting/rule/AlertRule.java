@@ -39,6 +39,12 @@ record AlertRule(
         return origin.id();
     }
 
+    /** Whether it has a further channel, or tells its channels of another condition. Notifications quote the logs. */
+    boolean sendsMoreThan(AlertRule before) {
+        return !before.origin.channels().containsAll(origin.channels())
+                || (!origin.channels().isEmpty() && !trigger.equals(before.trigger));
+    }
+
     /** With the defaults of the type that a request names. */
     static AlertRule blank(ExtensionRequest request, String id, long now) {
         AlertConditionSpec trigger = AlertConditionSpec.blank(request);

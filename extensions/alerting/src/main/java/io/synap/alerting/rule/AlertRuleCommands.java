@@ -19,6 +19,7 @@ import io.synap.logs.mining.pattern.StoredPatternReader;
 import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.ProjectMetadataStore;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
@@ -139,7 +140,11 @@ final class AlertRuleCommands {
         AlertRule saved;
         try {
             saved = metadata.exclusively(() -> {
-                AlertRule rule = changed(before.get(), request);
+                AlertRule stored = before.get();
+                AlertRule rule = changed(stored, request);
+                if (rule.sendsMoreThan(stored)) {
+                    request.caller().require(Permission.READ, request.project());
+                }
                 AlertRuleState.table(store, request.project()).create();
                 metadata.put(AlertRule.KIND, request.project(), rule.id(), rule);
                 return rule;

@@ -19,6 +19,8 @@ import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -279,6 +281,59 @@ class LogPermissionTest {
         assertThat(ask(withRoom.apply("write configure"), create, channel)).startsWith("201");
         assertThat(ask(mine, "PUT /api/v1/projects/mine/alerts/channels/ops", "{\"room\":\"other\"}"))
                 .startsWith("403");
+    }
+
+    @Test
+    void onlyAReaderDecidesWhereAlertsGo() {
+        String blind = lab.key(
+                List.of(
+                        PermissionGrant.of("logs:routed", List.of("write", "configure")),
+                        PermissionGrant.of("stream:routed-*", List.of("*"))),
+                0);
+        ask(everything, "POST /api/v1/projects", "{\"id\":\"routed\"}");
+        BiFunction<String, String, String> alerts = (key, line) -> {
+            String[] parts = line.replace('\'', '"').split(" ", 3);
+            return ask(key, parts[0] + " /api/v1/projects/routed/alerts" + parts[1], parts[2]);
+        };
+        assertThat(alerts.apply(blind, "POST /channels {'id':'c','type':'room','room':'routed-1'}"))
+                .startsWith("201");
+        assertThat(alerts.apply(blind, "POST /rules {'id':'quiet','type':'pattern'}"))
+                .startsWith("201");
+        assertThat(alerts.apply(everything, "POST /rules {'id':'r','type':'pattern','level':'fatal','channels':['c']}"))
+                .startsWith("201");
+
+        assertThat(List.of(
+                        "POST /rules {'id':'own','type':'pattern','channels':['c']}",
+                        "PUT /rules/quiet {'channels':['c'],'enabled':false}",
+                        "PUT /rules/r {'level':'info'}",
+                        "PUT /channels/c {'room':'routed-2'}"))
+                .allSatisfy(line -> assertThat(alerts.apply(blind, line)).contains("read on logs:routed"));
+        assertThat(List.of(
+                        "PUT /channels/c {'room':'routed-1','attempts_max':1}",
+                        "PUT /rules/r {'level':'fatal','enabled':false}",
+                        "PUT /rules/r {'channels':[]}"))
+                .allSatisfy(line -> assertThat(alerts.apply(blind, line)).startsWith("200"));
+    }
+
+    @Test
+    void anEditOfAPatternShowsNoLogsWithoutRead() {
+        String project = " /api/v1/projects/edited";
+        ask(everything, "POST /api/v1/projects", "{\"id\":\"edited\"}");
+        ask(everything, "POST" + project + "/files?wait=true", "ERROR connection refused by vault");
+        String pattern = project + "/patterns/"
+                + ask(everything, "GET" + project + "/patterns", "").replaceFirst(".*?\"id\":\"([^\"]+).*", "$1");
+
+        assertThat(Map.of(
+                        "PATCH" + pattern,
+                        "{\"name\":\"a\"}",
+                        "PUT" + pattern + "/correction",
+                        "{\"severity\":\"low\"}"))
+                .allSatisfy((line, body) -> {
+                    assertThat(ask(key("logs:edited", "configure"), line, body))
+                            .startsWith("20")
+                            .doesNotContain("refused");
+                    Eventually.until(() -> ask(everything, line, body).contains("refused"));
+                });
     }
 
     @Test

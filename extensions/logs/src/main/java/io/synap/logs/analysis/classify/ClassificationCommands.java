@@ -26,6 +26,7 @@ import io.synap.logs.parse.ParsedLogEntry;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.protocol.command.Field;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
@@ -196,7 +197,12 @@ public final class ClassificationCommands {
             var _ = room.remove(replaced);
             return room.read();
         });
-        return ExtensionReply.of(PatternClassifier.of(changed).classify(pattern));
+        ObjectNode json = SnakeCaseJson.object(PatternClassifier.of(changed).classify(pattern));
+        if (!request.caller().may(Permission.READ, request.project())) {
+            // Evidence quotes the logs.
+            json.putArray("evidence");
+        }
+        return ExtensionReply.of(json);
     }
 
     private static Set<String> correctedIds(List<ClassificationCorrection> all, PatternWithExample pattern) {

@@ -25,6 +25,7 @@ import io.synap.logs.store.LogProjectRooms;
 import io.synap.logs.store.LogProjectStore;
 import io.synap.logs.store.MiningCheckpoint;
 import io.synap.logs.store.MiningControlMessage;
+import io.synap.protocol.command.Permission;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -180,6 +181,9 @@ public final class LogPatternCommands {
         boolean applied = rooms.control(MiningControlMessage.EDIT, edit.toJson(), WAIT);
         // Without a worker, a wrong id is refused here.
         ObjectNode details = details(rooms, edit.ids().getFirst());
+        if (!request.caller().may(Permission.READ, rooms.project())) {
+            details.removeAll();
+        }
         return applied ? ExtensionReply.of(details.put("applied", true)) : pending();
     }
 
