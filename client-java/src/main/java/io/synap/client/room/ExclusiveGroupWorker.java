@@ -393,7 +393,11 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             closing = true;
             hurried = true;
         }
-        all().forEach(PartitionProcessor::interrupt);
+        for (PartitionProcessor<T> run : all()) {
+            // First, because an interrupted handler can return as if it had succeeded.
+            run.stop(Duration.ZERO, true);
+            run.interrupt();
+        }
         wakeUp();
     }
 }

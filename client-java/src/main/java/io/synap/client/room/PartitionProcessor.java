@@ -4,6 +4,7 @@ import io.synap.client.error.SynapClientException;
 import io.synap.client.work.Backoff;
 import io.synap.client.work.Handler;
 import io.synap.client.work.PermanentFailureException;
+import io.synap.client.work.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -22,6 +23,8 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
             super("the partition belongs to another member", null, false, false);
         }
     }
+
+    private static final System.Logger LOG = System.getLogger(Worker.class.getName());
 
     private final ExclusiveGroupWorker<T> worker;
     private final int partition;
@@ -75,6 +78,9 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
 
     @Override
     public void onNext(RoomItem<byte[]> item) {
+        if (item instanceof RoomItem.Gap<byte[]> || item instanceof RoomItem.NotRecovered<byte[]>) {
+            LOG.log(System.Logger.Level.WARNING, "events were removed before they were processed: " + item);
+        }
         if (!(item instanceof RoomItem.Event<byte[]>(var event, var _)) || !begin()) {
             return;
         }

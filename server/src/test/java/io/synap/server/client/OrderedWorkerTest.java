@@ -12,6 +12,7 @@ import io.synap.client.room.GroupSettings;
 import io.synap.client.room.RoomEvent;
 import io.synap.client.room.SharedGroup;
 import io.synap.client.room.SharedGroupSettings;
+import io.synap.client.room.Trim;
 import io.synap.client.transport.CallObserver;
 import io.synap.client.transport.Command;
 import io.synap.client.work.Worker;
@@ -29,12 +30,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Exclusive groups are exclusive, and what nobody can read holds nobody up. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
@@ -312,5 +316,59 @@ final class OrderedWorkerTest {
         assertThat(((GroupDelivery<?>) failures.items.element()).event().offset())
                 .isEqualTo(1);
         assertThat(group.blocking().deadLetter(1).lastError()).get().asString().contains("CODEC_FAILED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void stopDoesNotCommitTheEventOfAnInterruptedHandler(boolean rethrows) throws Exception {
+        String group = "stopped-" + rethrows;
+        topic(group, 1, 1);
+        CountDownLatch running = new CountDownLatch(1);
+        CountDownLatch polling = new CountDownLatch(1);
+        CountDownLatch go = new CountDownLatch(1);
+        // The worker's own thread is in a call, so it learns of the stop after the handler.
+        CallObserver slowPolls = command -> {
+            if (running.getCount() == 0 && command.name().equals("group.assignment")) {
+                polling.countDown();
+                Eventually.until(() -> go.getCount() == 0);
+            }
+            return failure -> {};
+        };
+        try (SynapClient slow = SynapClient.connect(
+                new ClientOptions().endpoint("127.0.0.1:" + server.port()).observer(slowPolls))) {
+            Worker worker = slow.rooms().orderedWorker(group).attempts(1).handle(_ -> {
+                running.countDown();
+                try {
+                    new CountDownLatch(1).await();
+                } catch (InterruptedException stopped) {
+                    if (rethrows) {
+                        throw stopped;
+                    }
+                    Thread.currentThread().interrupt();
+                }
+            });
+            polling.await();
+            worker.stop();
+            Eventually.until(() -> worker.figures().running() == 0);
+            go.countDown();
+            worker.ended().toCompletableFuture().get();
+        }
+        assertThat(lag(group)).isOne();
+    }
+
+    @Test
+    void eventsThatWereRemovedBeforeTheyWereProcessedAreLogged() {
+        topic("trimmed", 1, 5);
+        client.groups().blocking().reset("trimmed", Map.of(0, 1L));
+        client.rooms().blocking().trim("trimmed/0", new Trim.KeepEvents(1));
+        Queue<String> logged = new ConcurrentLinkedQueue<>();
+        Logger logger = Logger.getLogger(Worker.class.getName());
+        logger.setFilter(record -> !logged.add(record.getMessage()));
+        try (Worker worker = client.rooms().orderedWorker("trimmed").handle(_ -> {})) {
+            Eventually.until(() -> worker.figures().handled() == 1);
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(logged).anyMatch(line -> line.contains("trimmed/0"));
     }
 }
