@@ -141,6 +141,10 @@ class SharedWorker<T> extends LeaseWorker<GroupDelivery<T>> {
     this.#place = place;
   }
 
+  protected identityOf({ id, streamId }: GroupDelivery<T>): string {
+    return `${id} ${streamId}`;
+  }
+
   protected async step(): Promise<void> {
     const limit = await this.free();
     if (this.closing.aborted || limit === 0) return;

@@ -49,7 +49,7 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
   readonly #leaseMaxMs: number;
   readonly #jobs = new Map<string, Job<D>>();
   readonly #running = new Set<Promise<void>>();
-  /** Ids whose handler has succeeded and whose acknowledgement has failed. */
+  /** The identities of messages whose handler has succeeded and whose acknowledgement has failed. */
   readonly #unacknowledged = new Set<string>();
   #waiting: Job<D>[] = [];
   #onFree: (() => void) | undefined;
@@ -83,12 +83,16 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     return this.concurrency - this.#running.size;
   }
 
+  /** Tells messages with the same id apart: a server that has lost its data reuses ids and receipts. */
+  protected abstract identityOf(delivery: D): string;
+
   protected accept(delivery: D): void {
     const known = this.#jobs.get(delivery.id);
-    if (known) {
+    if (known && this.identityOf(known.latest) === this.identityOf(delivery)) {
       known.latest = delivery;
       return;
     }
+    if (known) this.#drop(known);
     const job = { latest: delivery, controller: new AbortController() };
     this.#jobs.set(delivery.id, job);
     this.#waiting.push(job);
@@ -163,8 +167,9 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
 
   async #process(job: Job<D>): Promise<void> {
     const { id } = job.latest;
+    const identity = this.identityOf(job.latest);
     job.started = true;
-    const [verb, args] = this.#unacknowledged.delete(id) ? ['ack'] : await this.#handle(job);
+    const [verb, args] = this.#unacknowledged.delete(identity) ? ['ack'] : await this.#handle(job);
     if (this.#jobs.get(id) !== job) return;
     job.settling = true;
     let settled: D;
@@ -172,9 +177,10 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
       settled = await this.#settleLatest(job, verb, args);
     } catch (error) {
       settled = job.latest;
-      if (verb === 'ack') this.#remember(id);
+      if (verb === 'ack') this.#remember(identity);
       this.failed(error);
     }
+    if (this.#jobs.get(id) !== job) return;
     this.#jobs.delete(id);
     // The next attempt after a nack can arrive before the answer.
     if (job.latest !== settled && !this.closing.aborted) this.accept(job.latest);
@@ -204,8 +210,8 @@ export abstract class LeaseWorker<D extends Leased> extends WorkerLoop {
     }
   }
 
-  #remember(id: string): void {
-    const [oldest = ''] = this.#unacknowledged.add(id);
+  #remember(identity: string): void {
+    const [oldest = ''] = this.#unacknowledged.add(identity);
     if (this.#unacknowledged.size > HELD_MAX) this.#unacknowledged.delete(oldest);
   }
 

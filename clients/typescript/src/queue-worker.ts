@@ -104,6 +104,10 @@ export class QueueWorker extends LeaseWorker<Delivery> {
     });
   }
 
+  protected identityOf({ id, publishedMs }: Delivery): string {
+    return `${id} ${publishedMs}`;
+  }
+
   protected override pause(): Promise<void> {
     this.#subscription?.pause();
     return this.#roundTrip();

@@ -135,6 +135,40 @@ test('a worker extends the lease of a running handler', async () => {
   await expect.poll(() => synap.queues.stats(queue)).toMatchObject({ acked: 1 });
 });
 
+test.each(['runs', 'has succeeded'])('an id is handled again for another message, if its handler %s', async (state) => {
+  const [queue, slow, refused] = [name(), gate(), gate()];
+  let deliverOther = () => {};
+  /** A server that has lost its data refuses the receipts, and starts its ids again. */
+  class Emptied extends WebSocket {
+    constructor(url: string, protocol: string) {
+      super(url, protocol);
+      this.addEventListener('message', ({ data }) => {
+        const message = JSON.parse(String(data)) as { type?: string; payload: unknown };
+        if (message.type !== 'message' || message.payload !== 'old') return;
+        const other = JSON.stringify({ ...message, payload: 'new', published_ms: 1 });
+        deliverOther = () => this.dispatchEvent(new MessageEvent('message', { data: other }));
+      });
+    }
+
+    override send(text: string): void {
+      const { command, request_id } = JSON.parse(text) as { command: string; request_id: string };
+      if (command !== 'queue.ack') return super.send(text);
+      const data = JSON.stringify({ request_id, success: false, code: 'QUEUE_NOT_FOUND', error: 'no such queue' });
+      setTimeout(() => this.dispatchEvent(new MessageEvent('message', { data })));
+    }
+  }
+  const synap = client({ WebSocket: Emptied });
+  await synap.queues.create(queue);
+  await synap.queues.publish(queue, 'old');
+  const seen: string[] = [];
+  synap.queues.worker(queue, (delivery) => (seen.push(delivery.text()), slow.opened), { onError: refused.open });
+  await expect.poll(() => seen).toEqual(['old']);
+  if (state === 'has succeeded') await (slow.open(), refused.opened);
+  deliverOther();
+  slow.open();
+  await expect.poll(() => seen).toEqual(['old', 'new']);
+});
+
 test('a closing worker releases prefetched messages at once, and takes no more', async () => {
   const [synap, queue, slow] = [client(), name(), gate()];
   await synap.queues.create(queue);

@@ -57,9 +57,9 @@ final class InHand<T> {
     synchronized Arrival<T> arrived(Delivery<T> delivery, long leaseEndsNanos) {
         long id = delivery.messageId();
         Held<T> known = held.get(id);
-        if (known != null && isSame(known.delivery, delivery)) {
+        if (known != null) {
             boolean hangs = known.state == Held.State.RUNNING && System.nanoTime() - known.startedNanos > leaseMaxNanos;
-            if (known.state != Held.State.WAITING && !hangs) {
+            if (isSame(known.delivery, delivery) && known.state != Held.State.WAITING && !hangs) {
                 renew(known, delivery.receipt(), leaseEndsNanos);
                 return new Arrival.AtWork<>();
             }
@@ -74,10 +74,7 @@ final class InHand<T> {
         return new Arrival.New<>(item);
     }
 
-    /**
-     * A queue that was removed and created again starts with message id 1 again, so the publishing time is compared
-     * too.
-     */
+    /** A server that has lost its data reuses ids and receipts, so the publishing time is compared too. */
     private static boolean isSame(Delivery<?> one, Delivery<?> other) {
         return one.received().publishedMillis == other.received().publishedMillis;
     }

@@ -421,4 +421,41 @@ final class QueueWorkerTest {
         assertThat(handled).hasSize(50).doesNotHaveDuplicates();
         assertThat(queues.stats("cut").counts().acked()).isEqualTo(50);
     }
+
+    @Test
+    void aHandlerDoesNotAcknowledgeAnotherMessageWithItsId() throws Exception {
+        CountDownLatch go = new CountDownLatch(1);
+        Queue<String> seen = new ConcurrentLinkedQueue<>();
+        try (ClientServerFixture empty = new ClientServerFixture();
+                SynapClient direct = empty.client();
+                DisconnectingProxy proxy = new DisconnectingProxy(server.port());
+                SynapClient moved = ClientServerFixture.clientOf(proxy.port())) {
+            BlockingQueues<String> later = direct.queues().blocking();
+            queues.create("reused", IMPATIENT);
+            later.create("reused", IMPATIENT);
+            long id = queues.publish("reused", "old").messageId();
+            // The publishing time tells the two apart.
+            long published = System.currentTimeMillis();
+            until(() -> System.currentTimeMillis() > published + 100);
+            assertThat(later.publish("reused", "new").messageId()).isEqualTo(id);
+            try (Worker worker = moved.queues()
+                    .worker("reused")
+                    .listener(new WorkerListener() {})
+                    .handle(each -> {
+                        seen.add(each.payload());
+                        go.await();
+                        if (each.payload().equals("new")) {
+                            throw new PermanentFailureException("no");
+                        }
+                    })) {
+                until(() -> !seen.isEmpty());
+                proxy.target(empty.port());
+                proxy.cut();
+                until(() -> worker.figures().waiting() == 1);
+                go.countDown();
+                until(() -> later.stats("reused").depth() == 0);
+            }
+            assertThat(later.stats("reused").deadLetters()).isOne();
+        }
+    }
 }
