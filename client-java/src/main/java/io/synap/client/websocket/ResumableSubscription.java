@@ -80,9 +80,10 @@ final class ResumableSubscription implements Feed {
     /** Starts to open it. */
     void subscribe(WebSocketClientConnection next) {
         int credit = told.credit(request.credit());
-        Arguments arguments = request.arguments().copy();
+        Arguments arguments;
         String now;
         synchronized (this) {
+            arguments = position.applyTo(request.arguments());
             if (state != State.WAITING) {
                 now = "";
             } else {
@@ -94,7 +95,6 @@ final class ResumableSubscription implements Feed {
                 revoking = false;
                 now = name;
                 arguments.text("subscription", name).integer("credit", credit);
-                position.addTo(arguments);
             }
         }
         if (now.isEmpty()) {

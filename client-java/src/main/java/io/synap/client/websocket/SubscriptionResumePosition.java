@@ -72,10 +72,12 @@ final class SubscriptionResumePosition {
         }
     }
 
-    void addTo(Arguments arguments) {
-        cursor.ifPresent(behind -> arguments.text("cursor", behind));
-        if (!partitionCursors.isEmpty()) {
-            arguments.textMap("cursors", partitionCursors);
-        }
+    /** A copy of the arguments with this position, which replaces the cursors that they have. */
+    Arguments applyTo(Arguments given) {
+        Arguments arguments =
+                cursor.isEmpty() ? given.copy() : given.without("cursor").text("cursor", cursor.get());
+        return partitionCursors.isEmpty()
+                ? arguments
+                : arguments.without("cursors").textMap("cursors", partitionCursors);
     }
 }

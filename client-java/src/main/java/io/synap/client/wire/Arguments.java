@@ -114,6 +114,25 @@ public final class Arguments {
         return new Arguments().and(this);
     }
 
+    /** A copy that lacks the argument with this name. */
+    public Arguments without(String name) {
+        Arguments rest = new Arguments();
+        ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
+        while (in.hasMore()) {
+            int start = in.position();
+            var _ = in.tag();
+            int length = in.length();
+            int end = in.position() + length;
+            // An entry starts with its name.
+            var _ = in.tag();
+            if (!in.text().equals(name)) {
+                rest.out.raw(out.array(), start, end - start);
+            }
+            in.advance(end - in.position());
+        }
+        return rest;
+    }
+
     /** The argument with this name; {@link Value#nothing} if there is none. */
     public Value get(String name) {
         WireWriter answer = new WireWriter(out.size() + 32);

@@ -22,6 +22,8 @@ import io.synap.client.room.RoomItem;
 import io.synap.client.room.RoomSettings;
 import io.synap.client.room.TopicInfo;
 import io.synap.client.room.Trim;
+import io.synap.client.wire.Arguments;
+import io.synap.client.wire.WireEvent;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.InProcessServerFixture;
@@ -374,5 +376,31 @@ final class RoomClientTest {
             return refused.code();
         }
         return "done";
+    }
+
+    @Test
+    void aGenericSubscriptionThatStartsAtACursorResumes() throws Exception {
+        BlockingRooms<String> direct = client.rooms().blocking();
+        direct.create("generic");
+        direct.publish("generic", "a");
+        direct.publish("generic", "b");
+        Arguments room = Arguments.none().text("room", "generic");
+        String cursor;
+        try (LiveItems<WireEvent> events =
+                Live.items(client.events("stream.subscribe", room.copy().text("from", "first")))) {
+            assertThat(events.next().type()).isEqualTo("opened");
+            cursor = events.next().cursor().orElseThrow();
+        }
+        try (DisconnectingProxy proxy = new DisconnectingProxy(server.httpPort());
+                SynapClient distant = ClientServerFixture.clientOf(proxy.port());
+                LiveItems<WireEvent> events =
+                        Live.items(distant.events("stream.subscribe", room.text("cursor", cursor)))) {
+            assertThat(events.next().type()).isEqualTo("opened");
+            assertThat(events.next().get("offset").integer()).isOne();
+            proxy.cut();
+            direct.publish("generic", "c");
+            assertThat(events.poll(Duration.ofSeconds(30)).map(WireEvent::type)).contains("opened");
+            assertThat(events.next().get("offset").integer()).isEqualTo(2);
+        }
     }
 }
