@@ -2,6 +2,7 @@ package io.synap.client.collection;
 
 import io.synap.client.codec.Codec;
 import io.synap.client.codec.Decoding;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.transport.Call;
 import io.synap.client.transport.Caller;
 import io.synap.client.transport.Command;
@@ -43,7 +44,19 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
     /** Sends a command that removes items, and gives them back with {@code undo} if its caller no longer waits. */
     <T> CompletionStage<T> take(
             Command command, Arguments arguments, Duration wait, Function<Value, T> reader, Call.Undo<T> undo) {
-        return caller.take(command, arguments, wait, payload -> reader.apply(payload.tree()), undo);
+        return caller.take(command, arguments, wait, payload -> readTaken(payload.tree(), reader), undo);
+    }
+
+    private static <T> T readTaken(Value result, Function<Value, T> reader) {
+        try {
+            return reader.apply(result);
+        } catch (SynapClientException undecodable) {
+            Value several = result.get(result.get("values").isNull() ? "members" : "values");
+            List<Value> items = several.isNull() ? List.of(result.get("value")) : several.elements();
+            throw undecodable.withTaken(items.stream()
+                    .map(item -> (item instanceof Value.Structure ? item.get("member") : item).bytes())
+                    .toList());
+        }
     }
 
     /** Gives items back in order, in several requests, because a reply can be larger than a request may be. */

@@ -1,6 +1,7 @@
 package io.synap.client.error;
 
 import io.synap.protocol.error.ErrorCode;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,9 @@ public abstract sealed class SynapClientException extends RuntimeException
     private final String code;
     private final String detail;
     private final String hint;
+
+    /** Set before the exception is thrown; null if the call has removed nothing. */
+    private transient @Nullable List<byte[]> taken;
 
     SynapClientException(String code, String message, String hint, @Nullable Throwable cause) {
         super(code + ": " + message + (hint.isEmpty() ? "" : " (" + hint + ")"), cause);
@@ -88,7 +92,22 @@ public abstract sealed class SynapClientException extends RuntimeException
 
     /** The same error with the stack trace of the calling thread; the original is its cause. */
     public SynapClientException again() {
-        return of(kind(), code, detail, hint, this);
+        SynapClientException copy = of(kind(), code, detail, hint, this);
+        copy.taken = taken;
+        return copy;
+    }
+
+    /** After CODEC_FAILED, the bytes of all items that the call has removed from the server. Otherwise it is empty. */
+    public List<byte[]> taken() {
+        return taken == null ? List.of() : taken;
+    }
+
+    /** The same error of a call that has removed these items. */
+    public SynapClientException withTaken(List<byte[]> items) {
+        String advice = "the call has removed the items; their bytes are in taken()";
+        SynapClientException copy = of(kind(), code, detail, advice, getCause());
+        copy.taken = List.copyOf(items);
+        return copy;
     }
 
     /** The class of the error, as in {@link ErrorCode}. */

@@ -133,7 +133,7 @@ public final class Kv<V> {
      * Deletes a key and returns its value. It is not retried after a lost connection, because the value would be lost.
      */
     public CompletionStage<Optional<V>> getDelete(String key) {
-        return caller.call(ClientKvCommands.GET_DELETE, of(key), payload -> values.valueIfAny(key, payload));
+        return caller.call(ClientKvCommands.GET_DELETE, of(key), payload -> values.takenIfAny(key, payload));
     }
 
     /** Returns the value of a key and sets its time to live. */

@@ -2,7 +2,9 @@ package io.synap.client.kv;
 
 import io.synap.client.codec.Codec;
 import io.synap.client.codec.Decoding;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.WireValue;
+import java.util.List;
 import java.util.Optional;
 
 /** Decodes values from responses. If the codec fails, the error names the key. Immutable. */
@@ -17,6 +19,15 @@ final class KvValueDecoder<V> {
     Optional<V> valueIfAny(String key, WireValue payload) {
         byte[] bytes = payload.bytesOrNull();
         return bytes == null ? Optional.empty() : Optional.of(value(key, bytes));
+    }
+
+    /** As {@link #valueIfAny}, for a value that the call has removed. */
+    Optional<V> takenIfAny(String key, WireValue payload) {
+        try {
+            return valueIfAny(key, payload);
+        } catch (SynapClientException undecodable) {
+            throw undecodable.withTaken(List.of(payload.tree().bytes()));
+        }
     }
 
     V value(String key, WireValue payload) {

@@ -2,6 +2,7 @@ package io.synap.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.synap.client.SynapClient;
 import io.synap.client.codec.Codec;
@@ -17,6 +18,7 @@ import io.synap.client.kv.ScanQuery;
 import io.synap.client.kv.SetOptions;
 import io.synap.client.kv.SetResult;
 import io.synap.client.kv.Versioned;
+import io.synap.client.transport.Caller;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.server.lifecycle.InProcessServerFixture;
 import java.io.IOException;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -305,5 +308,38 @@ final class KvClientTest {
                 .isInstanceOf(SynapClientException.class)
                 .hasMessageContaining("'p1'");
         assertThatThrownBy(() -> people.getWithVersion("p1")).hasMessageContaining("'p1'");
+    }
+
+    @Test
+    void removedItemsThatCannotBeDecodedAreInTheError() {
+        Codec<String> failing = new Codec<>() {
+            @Override
+            public byte[] encode(String value) {
+                return Codec.text().encode(value);
+            }
+
+            @Override
+            public String decode(byte[] bytes) {
+                throw new IllegalArgumentException("another format");
+            }
+        };
+        Caller.await(client.lists(failing).addLast("taken:list", List.of("a", "b", "c")));
+        Caller.await(client.sets(failing).add("taken:set", List.of("d")));
+        Caller.await(client.sortedSets(failing).put("taken:board", "e", 1));
+        client.kv().blocking().set("taken:key", "f");
+
+        assertThat(taken(client.lists(failing).removeFirst("taken:list", 2))).containsExactly("a", "b");
+        assertThat(taken(client.lists(failing).takeFirst("taken:list", Duration.ofSeconds(1))))
+                .containsExactly("c");
+        assertThat(taken(client.sets(failing).pop("taken:set", 1))).containsExactly("d");
+        assertThat(taken(client.sortedSets(failing).popLowest("taken:board", 1)))
+                .containsExactly("e");
+        assertThat(taken(client.kv(failing).getDelete("taken:key"))).containsExactly("f");
+    }
+
+    private static List<String> taken(CompletionStage<?> call) {
+        return catchThrowableOfType(SynapClientException.class, () -> Caller.await(call)).taken().stream()
+                .map(Codec.text()::decode)
+                .toList();
     }
 }
