@@ -95,6 +95,7 @@ export class Live implements Subscription {
   /** Changes since the last cursor. Only the last change of an operation has one, so a resume repeats the others. */
   #afterCursor = 0;
   #skip = 0;
+  #isOpen = false;
   #wasOpen = false;
   #awaited = false;
   #running = false;
@@ -158,6 +159,7 @@ export class Live implements Subscription {
     clearTimeout(this.#retry);
     this.#registry.byName.delete(this.#name ?? '');
     this.#name = undefined;
+    this.#isOpen = false;
   }
 
   close(): void {
@@ -200,6 +202,7 @@ export class Live implements Subscription {
 
   #answered(answer: Answer): void {
     if (!answer.success) return this.#ended(errorOf(answer));
+    this.#isOpen = true;
     warnOfIgnored(this.#command, answer);
     const opened = answer.payload as Opened & Record<string, unknown>;
     const positions = opened.partitions ?? [opened];
@@ -212,6 +215,7 @@ export class Live implements Subscription {
     if (lost) this.#gap('removed');
     else if (this.#wasOpen && !stored) this.#gap('disconnected');
     this.#wasOpen = true;
+    this.#addCredit();
     this.#enqueue(() => this.#options.onOpen?.(opened));
     this.#settle.resolve(opened);
   }
@@ -242,7 +246,13 @@ export class Live implements Subscription {
 
   #handled(): void {
     this.#unhandled--;
-    if (!this.#window || !this.#name || ++this.#owed < this.#window / 2) return;
+    this.#owed++;
+    this.#addCredit();
+  }
+
+  /** Credit would overtake a subscription that the server is still opening, and be refused. */
+  #addCredit(): void {
+    if (!this.#window || !this.#isOpen || this.#owed < this.#window / 2) return;
     this.#link.tell('subscription.credit', { subscription: this.#name, credit: this.#owed });
     this.#owed = 0;
   }

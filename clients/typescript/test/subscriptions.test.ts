@@ -73,6 +73,32 @@ test('a slow handler holds the server back, also after a reconnect', async () =>
   await expect.poll(() => seen).toEqual(range(100));
 });
 
+test('credit does not overtake a subscription that is being reopened', async () => {
+  const [room, slow, reopening, handled] = [name(), gate(), gate(), gate()];
+  let openings = 0;
+  // A follower opens a subscription after its read fence, and executes credit at once.
+  class Fenced extends WebSocket {
+    override send(text: string): void {
+      if (!text.includes('"stream.subscribe"') || ++openings === 1) return super.send(text);
+      reopening.open();
+      void handled.opened.then(() => setTimeout(() => super.send(text)));
+    }
+  }
+  const [synap, proxy] = await proxied({ WebSocket: Fenced });
+  await synap.rooms.create(room);
+  await synap.rooms.publishAll(room, events(3));
+  const seen: unknown[] = [];
+  synap.rooms.follow(room, ({ data }) => (seen.push(data), slow.opened.then(handled.open)), {
+    from: 'first',
+    credit: 1,
+  });
+  await expect.poll(() => seen).toEqual([0]);
+  proxy.cut();
+  await reopening.opened;
+  slow.open();
+  await expect.poll(() => seen).toEqual(range(3));
+});
+
 test('credit and the end of a subscription are sent again if the server is busy', async () => {
   const refused = new Set<string>();
   class Busy extends WebSocket {
