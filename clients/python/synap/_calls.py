@@ -19,6 +19,8 @@ log = logging.getLogger("synap")
 _TEMPORARY = ("NO_LEADER", "SHARD_MOVING", "SHUTTING_DOWN", "STARTING")
 _SESSION_WINDOW = 4096
 _ENVELOPE_BYTES_MAX = 160
+# The server forgets a session after ten minutes.
+_REPEAT_SECONDS_MAX = 9 * 60
 _WAITS_MAX = 1000
 # A server without connection.cancel stops reading from a connection that has 64 commands without an answer.
 _WAITS_MAX_WITHOUT_CANCEL = 48
@@ -64,6 +66,8 @@ class Call:
     in_flight = False
     in_doubt = False
     """Whether an earlier attempt may have been executed."""
+    repeat_until = math.inf
+    """When its session can have been forgotten, counted from the first lost connection."""
     done = False
     """Whether the caller has an outcome. The call can still wait for its answer."""
     reply = ""
@@ -188,6 +192,9 @@ class Calls:
         can_wait = len(self._waits) < (_WAITS_MAX if self._server_cancels else _WAITS_MAX_WITHOUT_CANCEL)
         while queue := self._cancels or (can_wait and self._held) or self._unsent:
             call = next(iter(queue.values()))
+            if call.in_doubt and time.monotonic() > call.repeat_until:
+                self.fail(call, UnavailableError("CONNECTION_LOST", "it is too late to repeat the call"))
+                continue
             wait_millis = call.wait_millis_left()
             if wait_millis and not can_wait:
                 self._hold(queue.pop(call.id))
@@ -346,6 +353,8 @@ class Calls:
                 self.fail(call, UnavailableError("CONNECTION_LOST", reason))
                 continue
             call.in_flight, call.in_doubt = False, call.in_doubt or call.in_flight
+            if call.in_doubt and call.number:
+                call.repeat_until = min(call.repeat_until, time.monotonic() + _REPEAT_SECONDS_MAX)
             if call.transient or (call.done and not call.may_have_popped):
                 self._remove(call)
         self._unsent = OrderedDict(self.open)

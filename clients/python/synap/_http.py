@@ -48,7 +48,7 @@ def request(
             kind = UnavailableError if method.upper() in ("GET", "HEAD") else IndeterminateError
             code = "DEADLINE_PASSED" if isinstance(failure, TimeoutError) else "CONNECTION_LOST"
             raise kind(code, f"{endpoint} has not answered {method} {path}: {failure}") from failure
-    if response.status >= 400:
+    if response.status >= 300 and response.status != 304:  # A redirect is not followed.
         raise problem(response.status, response.body)
     if response.headers.get_content_type() == "application/json":
         return json.loads(response.body) if response.body else None

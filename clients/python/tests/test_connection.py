@@ -5,9 +5,11 @@ import socket
 import ssl
 import subprocess
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from shutil import which
+from unittest.mock import patch
 
 from synap import (
     AsyncSynap,
@@ -24,6 +26,7 @@ from synap import (
     SynapError,
     UnavailableError,
 )
+from synap._calls import Call, Calls
 
 from .servers import BACKOFF, LIMIT, ClientTest, Proxy, Server, take, temporary_folder, until
 
@@ -130,6 +133,27 @@ class CallTest(ClientTest):
             client = self.closing(Synap([address, self.server.url], timeout=LIMIT))
             client.kv.set(self.name, "a")
             self.assertEqual(client.http("GET", f"/api/v1/kv/{self.name}")["value"], "a")
+
+    def test_redirect_is_not_a_success(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor(1) as pool:
+            client = self.closing(Synap(f"127.0.0.1:{listener.getsockname()[1]}", timeout=LIMIT))
+            deleted = pool.submit(client.http, "DELETE", f"/api/v1/kv/{self.name}")
+            with listener.accept()[0] as connection:
+                connection.sendall(b"HTTP/1.1 308 Permanent Redirect\r\nLocation: /\r\nContent-Length: 0\r\n\r\n")
+                with self.assertRaisesRegex(SynapError, "status 308"):
+                    deleted.result()
+
+    def test_pop_is_not_repeated_after_the_server_has_forgotten_its_session(self) -> None:
+        calls = Calls(lambda: None, BACKOFF, 4_000_000)
+        pop = Call("list.blpop", {"keys": [self.name], "wait_ms": 3_600_000})
+        calls.add(pop)
+        for _ in range(2):
+            self.assertIsNotNone(calls.next_message())
+            calls.connection_lost("cut")
+        with patch("synap._calls.time") as clock:
+            clock.monotonic.return_value = time.monotonic() + 600
+            self.assertIsNone(calls.next_message())
+        self.assertIsInstance(pop.error, IndeterminateError)
 
     def test_calls_that_wait_do_not_block_others(self) -> None:
         self.client.queues.create(self.name)
