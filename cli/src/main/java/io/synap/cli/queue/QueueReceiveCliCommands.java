@@ -146,7 +146,8 @@ final class QueueReceiveCliCommands {
         } finally {
             if (!isPrinted) {
                 // Nobody has read them, so other consumers may receive them at once.
-                var _ = client.command("queue.nack", receipts(messages).make());
+                var _ = client.command(
+                        "queue.nack", receipts(messages).flag("release", true).make());
             }
         }
         try {

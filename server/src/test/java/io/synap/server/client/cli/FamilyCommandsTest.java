@@ -65,7 +65,7 @@ class FamilyCommandsTest {
     @Test
     void whatAClosedPipeDidNotTakeComesAgain() {
         replays("""
-            $ queue create pipe
+            $ queue create pipe --max-deliveries 1
             created
             $ queue publish pipe --lines -q
             > a
