@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -33,13 +34,17 @@ final class ExportedKey {
         this.deadlineMillis = deadlineMillis;
     }
 
-    /** Returns the line as JSON. */
-    static Value line(Value key, Value value, Value deadlineMillis) {
+    /** The line as JSON, from the replies of {@code kv.get} and {@code kv.ttl}; empty if the key is gone. */
+    static Optional<Value> line(Value key, Value value, Value ttl) {
+        if (value.isNull() || !ttl.get("exists").flag()) {
+            return Optional.empty();
+        }
+        Value deadlineMillis = ttl.get("expire_at_ms");
         CliResultBuilder fields = new CliResultBuilder().value("key", key).value("value", asText(value));
         if (!deadlineMillis.isNull()) {
             fields.value("expire_at_ms", deadlineMillis);
         }
-        return fields.make();
+        return Optional.of(fields.make());
     }
 
     /** A stored value as text, also if it looks like JSON; bytes that are not text are unchanged. */

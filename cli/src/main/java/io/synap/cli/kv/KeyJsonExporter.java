@@ -9,8 +9,10 @@ import io.synap.cli.command.ExitCodes;
 import io.synap.cli.output.JsonValueFormatter;
 import io.synap.cli.output.ProgressBar;
 import io.synap.client.SynapClient;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
+import io.synap.protocol.error.ErrorCode;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -37,8 +39,8 @@ final class KeyJsonExporter {
     static CliCommand command() {
         return new CliCommand(
                         "export",
-                        "Write keys with their values and expiry as lines of JSON. The keys are read one after"
-                                + " another, not as a snapshot.")
+                        "Write string keys with their values and expiry as lines of JSON. The keys are read one after"
+                                + " another, not as a snapshot. Exit code 1 if keys of other types were skipped.")
                 .with(FILE, PATTERN)
                 .runs(KeyJsonExporter::run);
     }
@@ -46,6 +48,7 @@ final class KeyJsonExporter {
     private static int run(CliInvocation run) throws IOException {
         SynapClient client = run.client();
         long total = run.has(PATTERN) ? 0 : run.call("kv.dbsize").get("size").integer();
+        long skipped = 0;
         try (OutputStream target = target(run);
                 ProgressBar progress = run.output().progress("export", total)) {
             Optional<String> cursor = Optional.empty();
@@ -53,12 +56,15 @@ final class KeyJsonExporter {
                 CliRequestBuilder page = run.request().number("limit", PAGE_KEYS);
                 cursor.ifPresent(at -> page.text("cursor", at));
                 Value answer = run.call("kv.scan", page);
-                progress.advance(write(client, answer.get("keys").elements(), target));
+                skipped += write(client, answer.get("keys").elements(), target, progress);
                 cursor = answer.get("cursor").textIfAny();
             } while (cursor.isPresent());
             target.flush();
         }
-        return ExitCodes.OK;
+        if (skipped > 0) {
+            run.output().note("skipped keys that are not strings: " + skipped + "; 'synap export' writes all types");
+        }
+        return skipped == 0 ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }
 
     private static OutputStream target(CliInvocation run) throws IOException {
@@ -75,24 +81,31 @@ final class KeyJsonExporter {
         };
     }
 
-    /** Writes the keys of one page. Returns how many of them still existed. */
-    private static int write(SynapClient client, List<Value> keys, OutputStream target) throws IOException {
+    /** Writes the keys of one page. Returns how many of them are not strings. */
+    private static int write(SynapClient client, List<Value> keys, OutputStream target, ProgressBar progress)
+            throws IOException {
         List<CompletionStage<Value>> values = new ArrayList<>();
         List<CompletionStage<Value>> deadlines = new ArrayList<>();
         for (Value key : keys) {
             values.add(client.command("kv.get", Arguments.none().bytes("key", key.bytes())));
             deadlines.add(client.command("kv.ttl", Arguments.none().bytes("key", key.bytes())));
         }
-        int written = 0;
+        int skipped = 0;
         for (int i = 0; i < keys.size(); i++) {
-            Value value = CliInvocation.await(values.get(i));
-            Value deadline = CliInvocation.await(deadlines.get(i)).get("expire_at_ms");
-            if (!value.isNull()) {
-                String line = JsonValueFormatter.of(ExportedKey.line(keys.get(i), value, deadline)) + '\n';
-                target.write(line.getBytes(StandardCharsets.UTF_8));
-                written++;
+            try {
+                Optional<Value> line = ExportedKey.line(
+                        keys.get(i), CliInvocation.await(values.get(i)), CliInvocation.await(deadlines.get(i)));
+                if (line.isPresent()) {
+                    target.write((JsonValueFormatter.of(line.get()) + '\n').getBytes(StandardCharsets.UTF_8));
+                    progress.advance(1);
+                }
+            } catch (SynapClientException refused) {
+                if (!refused.is(ErrorCode.WRONG_TYPE)) {
+                    throw refused;
+                }
+                skipped++;
             }
         }
-        return written;
+        return skipped;
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.synap.cli.output.JsonValueFormatter;
+import io.synap.cli.output.JsonValueParser;
 import io.synap.client.wire.Arguments;
 import io.synap.client.wire.Value;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,10 @@ final class ExportedKeyTest {
     @Test
     void anImportedRecordEqualsTheExportedOne() {
         Value line = ExportedKey.line(
-                new Value.Text("k"), new Value.Json("{\"a\": 1}"), new Value.Whole(1_900_000_000_000L));
+                        new Value.Text("k"),
+                        new Value.Json("{\"a\": 1}"),
+                        JsonValueParser.parse("{\"exists\":true,\"expire_at_ms\":1900000000000}"))
+                .orElseThrow();
         String text = JsonValueFormatter.of(line);
         assertThat(text).isEqualTo("{\"key\":\"k\",\"value\":\"{\\\"a\\\": 1}\",\"expire_at_ms\":1900000000000}");
         assertThat(ExportedKey.parse(text).arguments())
@@ -24,6 +28,13 @@ final class ExportedKeyTest {
                         .bytes("key", new byte[] {'k'})
                         .bytes("value", "{\"a\": 1}".getBytes(StandardCharsets.UTF_8))
                         .integer("expire_at_ms", 1_900_000_000_000L));
+    }
+
+    @Test
+    void aKeyThatExpiresBetweenItsReadsIsNotExportedWithoutItsTtl() {
+        Value gone = JsonValueParser.parse("{\"exists\":false,\"expire_at_ms\":null}");
+        assertThat(ExportedKey.line(new Value.Text("k"), new Value.Text("v"), gone))
+                .isEmpty();
     }
 
     @Test

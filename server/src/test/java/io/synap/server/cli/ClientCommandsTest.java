@@ -217,6 +217,17 @@ final class ClientCommandsTest {
     }
 
     @Test
+    void anExportSkipsAndCountsOtherTypes() throws IOException {
+        Path file = folder.resolve("mixed.ndjson");
+        assertThat(synap.printed("kv mset a=1 b=2 c=3 -q", "")).isEmpty();
+        assertThat(synap.printed("hash mset user name=Ann", "")).doesNotContain("error");
+        assertThat(synap.printed("kv export " + file, ""))
+                .contains("skipped keys that are not strings: 1")
+                .endsWith("exit 1\n");
+        assertThat(Files.readAllLines(file)).hasSize(3);
+    }
+
+    @Test
     void anImportSaysWhichLineIsWrongAndKeepsThoseBefore() {
         assertThat(synap.printed("kv import -q", "{\"key\":\"a\",\"value\":\"1\"}\n\nnonsense\n"))
                 .startsWith("error: USAGE line 3: ")
