@@ -12,6 +12,8 @@ import io.synap.cli.output.CliResultBuilder;
 import io.synap.client.error.SynapClientException;
 import io.synap.client.wire.Value;
 import io.synap.protocol.error.ErrorCode;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -152,13 +154,33 @@ public final class ConfigAndSlowlogCliCommands {
                 throw refused;
             }
         }
+        return derive(server, settings, run.login().isPresent());
+    }
+
+    /** The address that follows from a server's settings, which are empty if the user may not read them. */
+    static ServerAddress derive(ServerAddress server, Map<String, String> settings, boolean hasLogin) {
         // Behind a proxy or a mapped port, the server's own ports say nothing.
         boolean isDirect = Integer.toString(server.port()).equals(settings.get("http.port"));
-        return isDirect
+        ServerAddress resp = isDirect
                 ? new ServerAddress(
                         "true".equals(settings.get("tls.resp")),
                         server.host(),
                         Integer.parseInt(settings.getOrDefault("resp.port", "0")))
                 : new ServerAddress(false, server.host(), PORT_DEFAULT);
+        if (hasLogin && server.secure() && !resp.secure() && !isLoopback(resp)) {
+            throw new IllegalArgumentException(
+                    "the login would be sent to " + resp + " without TLS; name the address of the Redis protocol with"
+                            + " --resp rediss://HOST:PORT, or without TLS with --resp"
+                            + " HOST:PORT");
+        }
+        return resp;
+    }
+
+    private static boolean isLoopback(ServerAddress address) {
+        try {
+            return InetAddress.getByName(address.bareHost()).isLoopbackAddress();
+        } catch (UnknownHostException unknown) {
+            return false;
+        }
     }
 }
