@@ -70,10 +70,15 @@ class Groups(Leases[GroupDelivery]):
     def stop_redrive(self, room: str, group: str) -> None:
         self._call("stream.redrive_stop", room=room, group=group)
 
-    def purge_dead_letters(self, room: str, group: str, *offsets: int, **filters: int | str) -> int:
-        """Removes dead letters, which are selected as for `redrive`. Returns how many."""
-        answer = self._call("stream.purge", room=room, group=group, offsets=offsets or None, **filters)
-        return int(answer["purged"])
+    def remove_dead_letters(self, room: str, group: str, *offsets: int) -> int:
+        """Removes the dead letters with these offsets, and returns how many."""
+        if not offsets:
+            return 0
+        return int(self._call("stream.purge", room=room, group=group, offsets=offsets)["purged"])
+
+    def purge_dead_letters(self, room: str, group: str, **filters: int | str) -> int:
+        """Removes all dead letters that match filters such as `reason`, and returns how many."""
+        return int(self._call("stream.purge", room=room, group=group, **filters)["purged"])
 
     def worker(
         self,

@@ -81,4 +81,5 @@ class DeadLetterTest(ClientTest):
         groups.redrive(room, "g", error="no b")
         until(lambda: groups.redrive_state(room, "g").redriven == 1)
         groups.stop_redrive(room, "g")
-        self.assertEqual([groups.purge_dead_letters(room, "g", 0), groups.purge_dead_letters(room, "g")], [1, 1])
+        self.assertEqual([groups.remove_dead_letters(room, "g"), groups.remove_dead_letters(room, "g", 0)], [0, 1])
+        self.assertEqual(groups.purge_dead_letters(room, "g"), 1)

@@ -69,10 +69,15 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
     async def stop_redrive(self, room: str, group: str) -> None:
         await self._call("stream.redrive_stop", room=room, group=group)
 
-    async def purge_dead_letters(self, room: str, group: str, *offsets: int, **filters: int | str) -> int:
-        """Removes dead letters, which are selected as for `redrive`. Returns how many."""
-        answer = await self._call("stream.purge", room=room, group=group, offsets=offsets or None, **filters)
-        return int(answer["purged"])
+    async def remove_dead_letters(self, room: str, group: str, *offsets: int) -> int:
+        """Removes the dead letters with these offsets, and returns how many."""
+        if not offsets:
+            return 0
+        return int((await self._call("stream.purge", room=room, group=group, offsets=offsets))["purged"])
+
+    async def purge_dead_letters(self, room: str, group: str, **filters: int | str) -> int:
+        """Removes all dead letters that match filters such as `reason`, and returns how many."""
+        return int((await self._call("stream.purge", room=room, group=group, **filters))["purged"])
 
     def worker(
         self,
