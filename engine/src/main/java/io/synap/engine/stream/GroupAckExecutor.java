@@ -35,7 +35,7 @@ final class GroupAckExecutor {
 
     /** Returns whether anything changed, like all methods below. */
     boolean ack(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
-        boolean wasFull = group.pendingCount() >= group.config.pendingMax();
+        boolean wasFull = group.isFull();
         long done = 0;
         while (body.hasMore()) {
             long block = target(group, false);
@@ -199,6 +199,9 @@ final class GroupAckExecutor {
 
     /** Makes an event a dead letter, if the group keeps any. */
     void deadLetter(SharedConsumerGroup group, long block, DeathReason reason, long now) {
+        if (group.isFull()) {
+            rooms.ready(group.room);
+        }
         group.counts.died++;
         RedriveJob job = jobOf(group, block);
         if (job != null) {

@@ -81,7 +81,7 @@ final class GroupDeliveryStager {
     private void read() {
         readLimits();
         boolean noAck = body.getByte() != 0;
-        if (!noAck && group.availableCount() == 0 && GroupReadExecutor.isFull(group)) {
+        if (!noAck && group.availableCount() == 0 && group.isFull()) {
             return;
         }
         int gone = 0;

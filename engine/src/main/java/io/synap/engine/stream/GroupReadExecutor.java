@@ -53,8 +53,9 @@ final class GroupReadExecutor {
         boolean noAck = body.getByte() != 0;
         long leaseMillis = body.getLong();
         int consumersMax = body.getInt();
-        if (!noAck && group.availableCount() == 0 && isFull(group) && nextNew(group) >= 0) {
+        if (!noAck && group.availableCount() == 0 && group.isFull() && nextNew(group) >= 0) {
             outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+            outcome.number(group.pendingCount());
             return false;
         }
         int consumersBefore = group.consumerCount();
@@ -70,10 +71,6 @@ final class GroupReadExecutor {
         }
         outcome.number(count);
         return count > 0 || gone > 0 || group.consumerCount() > consumersBefore;
-    }
-
-    static boolean isFull(SharedConsumerGroup group) {
-        return group.pendingCount() >= group.config.pendingMax();
     }
 
     private void redeliver(
@@ -128,7 +125,7 @@ final class GroupReadExecutor {
             long now,
             OperationResultSink sink) {
         StreamRoom room = group.room;
-        while (hasCapacity() && (noAck || !isFull(group))) {
+        while (hasCapacity() && (noAck || !group.isFull())) {
             long offset = nextNew(group);
             if (offset < 0) {
                 return;

@@ -129,6 +129,11 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return room.countFrom(cursor);
     }
 
+    /** Whether it has its maximum of pending events, so that no further event becomes pending. */
+    public boolean isFull() {
+        return pendingCount() >= config.pendingMax();
+    }
+
     /** The number of pending events: leased, available again, or delayed. */
     public long pendingCount() {
         return ledger.pending.size();

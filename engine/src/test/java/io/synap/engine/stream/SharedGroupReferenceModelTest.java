@@ -98,7 +98,11 @@ final class SharedGroupReferenceModelTest {
         String expected = model.read(consumer, count, store.now);
         assertThat(store.read(consumer, count)).isEqualTo(Objects.requireNonNullElse(expected, ""));
         assertThat(store.outcome.rejection()).isEqualTo(expected == null ? ErrorCode.LIMIT_REACHED : null);
-        assertThat(store.outcome.number()).isEqualTo(store.out.size());
+        if (expected == null) {
+            assertThat(store.outcome.number()).as("the pending events of a full group").isPositive();
+        } else {
+            assertThat(store.outcome.number()).isEqualTo(store.out.size());
+        }
         receipts.addAll(store.out);
     }
 

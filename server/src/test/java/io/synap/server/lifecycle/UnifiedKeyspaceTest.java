@@ -11,15 +11,20 @@ import io.synap.server.core.node.DataMemoryBudget;
 import io.synap.server.process.RespClient;
 import io.synap.server.transport.resp.KeyCommandGenerator;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rooms as keys in a whole server: beside named commands, with rights, and after a restart. */
 class UnifiedKeyspaceTest {
@@ -187,6 +192,40 @@ class UnifiedKeyspaceTest {
 
         http("POST /streams/full/groups/g/extend {\"receipts\":[\"0\"],\"lease_ms\":1}");
         Eventually.holds(() -> call(read).contains("2-1"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ack,true", "ack,false", "reject,true", "reject,false"})
+    void aReceiveWaitsUntilAFullGroupHasCapacity(String settle, boolean overHttp) throws Exception {
+        call("XADD full 1-1 f first");
+        call("XADD full 2-1 f second");
+        http("PUT /streams/full/groups/g {\"from\":\"first\",\"pending_max\":1,\"lease_ms\":600000}");
+        call("XREADGROUP GROUP g c STREAMS full >");
+        FutureTask<Object> waiting = new FutureTask<>(() -> overHttp
+                ? http("POST /streams/full/groups/g/receive {\"consumer\":\"d\",\"wait_ms\":600000}")
+                : call("XREADGROUP GROUP g d BLOCK 0 STREAMS full >"));
+        Thread.startVirtualThread(waiting);
+        int shard = HashSlots.shardOf("full".getBytes(StandardCharsets.UTF_8));
+        Eventually.until(
+                () -> waiting.isDone() || TestServer.node(server).waiters().count(shard) == 1);
+
+        http("POST /streams/full/groups/g/" + settle + " {\"receipts\":[\"0\"]}");
+
+        assertThat(waiting.get(30, TimeUnit.SECONDS).toString()).contains("second");
+    }
+
+    @Test
+    void aFullGroupIsReportedAtTheTimeoutAndDoesNotHideOtherRooms() throws Exception {
+        for (String room : List.of("full", "free")) {
+            call("XADD " + room + " 1-1 f first");
+            call("XADD " + room + " 2-1 f " + room);
+            http("PUT /streams/" + room + "/groups/g {\"from\":\"first\",\"pending_max\":1}");
+        }
+        call("XREADGROUP GROUP g c STREAMS full >");
+
+        assertThat(call("XREADGROUP GROUP g c STREAMS full free > >")).contains("free", "first");
+        assertThat(call("XREADGROUP GROUP g c STREAMS full free > >")).contains("LIMITREACHED");
+        assertThat(call("XREADGROUP GROUP g c BLOCK 1 STREAMS full free > >")).contains("LIMITREACHED");
     }
 
     @Test

@@ -123,7 +123,7 @@ public final class SharedGroupDeliveryService {
 
     /**
      * Delivers events to a consumer: first returned ones, then unread ones. The outcome's number is how many. Rejected with
-     * LIMIT_REACHED when the group has its maximum of pending events.
+     * LIMIT_REACHED when the group {@linkplain #isGroupFull is full}, or has its maximum of consumers.
      *
      * @param count maximum number of events, at least 1
      * @param noAck whether the events count as acknowledged at once
@@ -147,15 +147,21 @@ public final class SharedGroupDeliveryService {
         return execute(writer.end(), sink);
     }
 
-    /** The error for a rejected read. */
-    public SynapException readRejection(ErrorCode code) {
-        if (code != ErrorCode.LIMIT_REACHED) {
-            return new SynapException(code);
-        }
+    /** Whether a read was rejected because the group has its maximum of pending events. Its room is signalled when that ends. */
+    public static boolean isGroupFull(OperationOutcome read) {
+        return read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0;
+    }
+
+    public static SynapException groupFull() {
         return new SynapException(
-                code,
-                "the group has as many unacknowledged events as its pending_max, or " + limits.consumersMax()
-                        + " consumers");
+                ErrorCode.LIMIT_REACHED, "the group has as many unacknowledged events as its pending_max");
+    }
+
+    /** The error for a read that was rejected for another reason than {@link #isGroupFull}. */
+    public SynapException readRejection(ErrorCode code) {
+        return code == ErrorCode.LIMIT_REACHED
+                ? new SynapException(code, "the group has " + limits.consumersMax() + " consumers")
+                : new SynapException(code);
     }
 
     /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */

@@ -64,6 +64,11 @@ public final class XReadArguments {
         }
     }
 
+    /** Whether the command has the option BLOCK. */
+    public boolean blocks() {
+        return timeoutMillis >= 0;
+    }
+
     /** Replies that there are no events, or waits for them if the command has the option BLOCK. */
     public void await(RespCommandContext call, List<byte[]> names, BlockingCommand.Attempt attempt) {
         // The metrics count a command that waits as a miss.

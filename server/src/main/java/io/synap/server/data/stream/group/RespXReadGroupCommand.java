@@ -59,6 +59,9 @@ final class RespXReadGroupCommand {
         /** The number of rooms in the reply. */
         int written;
 
+        /** Whether the last attempt has skipped a room, because its group is full. */
+        boolean hasFullGroup;
+
         Request(int rooms, byte[] group, byte[] consumer, boolean noAck, int countMax) {
             this.group = group;
             this.consumer = consumer;
@@ -83,6 +86,9 @@ final class RespXReadGroupCommand {
         options.read(call, true);
         Request request = request(call);
         if (!answer(call.reply(), request, call.loop())) {
+            if (request.hasFullGroup && !options.blocks()) {
+                throw SharedGroupDeliveryService.groupFull();
+            }
             options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
         }
     }
@@ -165,6 +171,7 @@ final class RespXReadGroupCommand {
 
     /** Writes the reply of a command that has waited: the events of the first room that has any. */
     private boolean answerWaiting(RespReplyEncoder reply, Request request, boolean last) {
+        request.hasFullGroup = false;
         for (int i = 0; i < request.rooms.size(); i++) {
             boolean isGone = reader.open(request.rooms.get(i)) == null;
             reader.close();
@@ -175,6 +182,9 @@ final class RespXReadGroupCommand {
             if (request.unread[i] && write(reply, request, i, 1, false)) {
                 return true;
             }
+        }
+        if (last && request.hasFullGroup) {
+            throw SharedGroupDeliveryService.groupFull();
         }
         if (last) {
             reply.nullArray();
@@ -198,7 +208,9 @@ final class RespXReadGroupCommand {
         GroupDeliveryCopyBuffer batch = scope.batch(roomName, request.countMax);
         OperationOutcome outcome = deliver(request, index, batch);
         ErrorCode rejection = outcome.rejection();
-        if (rejection != null && !hasOthers) {
+        if (SharedGroupDeliveryService.isGroupFull(outcome)) {
+            request.hasFullGroup = true;
+        } else if (rejection != null && !hasOthers) {
             throw scope.commands().deliveries().readRejection(rejection);
         }
         boolean any = rejection == null && (batch.count() > 0 || !request.unread[index]);

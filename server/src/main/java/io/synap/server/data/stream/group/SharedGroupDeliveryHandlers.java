@@ -2,6 +2,7 @@ package io.synap.server.data.stream.group;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.engine.family.DataTypeStore;
+import io.synap.engine.family.OperationOutcome;
 import io.synap.protocol.command.CommonCommandFields;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.SharedGroupOperation.Retry;
@@ -76,9 +77,15 @@ public final class SharedGroupDeliveryHandlers {
         store.requireLogCapacity(64);
         RoomIdentity label = store.rooms.with(RoomIdentity::of);
         GroupDeliveryCopyBuffer batch = store.batch(most);
-        ErrorCode rejection = deliveries
-                .read(store.room(), store.group, store.consumer, most, noAck, lease, batch)
-                .rejection();
+        OperationOutcome outcome =
+                deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch);
+        if (SharedGroupDeliveryService.isGroupFull(outcome)) {
+            if (last) {
+                throw SharedGroupDeliveryService.groupFull();
+            }
+            return false;
+        }
+        ErrorCode rejection = outcome.rejection();
         if (rejection != null) {
             throw deliveries.readRejection(rejection);
         }
