@@ -177,7 +177,12 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
     private void roleChanged() {
         if (!node.isBehindLeader()) {
             elected();
-            takeWaiters(Long.MAX_VALUE).forEach(each -> each.confirmed.complete(null));
+            releaseWaiters();
         }
+    }
+
+    /** Completes all results of {@link #registered} at once. */
+    protected final void releaseWaiters() {
+        takeWaiters(Long.MAX_VALUE).forEach(each -> each.confirmed.complete(null));
     }
 }

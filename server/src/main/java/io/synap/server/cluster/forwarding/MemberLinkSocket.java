@@ -1,5 +1,6 @@
 package io.synap.server.cluster.forwarding;
 
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
 import io.vertx.core.Context;
@@ -29,7 +30,7 @@ public final class MemberLinkSocket implements MemberLink {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLinkSocket.class);
     private static final List<Kind> KINDS = List.of(Kind.values());
     private static final int WRITABLE_BYTES_MAX = 4 << 20;
-    private static final int QUEUED_BYTES_MAX = 64 << 20;
+    private static final long QUEUED_BYTES_MAX = RetainedHeapLimit.scaled(64 << 20);
     private static final int FRAME_BYTES_MAX = 1 << 30;
     private static final int SILENT_SECONDS_MAX = 10;
 

@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.limit.LimitHitCounter;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -126,6 +127,7 @@ public final class PresenceService {
     /** @param again whether a former leader has accepted it; then no limit applies, and a known info stays */
     Hold apply(Bytes room, PresentMember member, boolean again) {
         if (!again) {
+            RetainedHeapLimit.check();
             checkRoom(room);
         }
         update(room, roomState -> {

@@ -234,7 +234,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public @Nullable CompletionStage<Void> ready() {
-        return source.hub().registeredWithLeader();
+        return source.hub().acceptedByLeader();
     }
 
     /** Sends the number of dropped messages if they precede the next message. */

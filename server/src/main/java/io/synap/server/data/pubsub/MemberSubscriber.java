@@ -2,6 +2,7 @@ package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.cluster.forwarding.InterestReceiver;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.topology.MemberLink;
 import java.io.DataInputStream;
@@ -60,6 +61,10 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
     private void resize(ChannelInterest interest, int subscribers) {
         List<PubSubSubscription> present = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
         int wanted = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
+        if (present.size() < wanted && RetainedHeapLimit.isReached()) {
+            // It is added anyway, because the member may have confirmed it under a former leader.
+            PubSubRelay.sendHeapFull(link);
+        }
         while (present.size() < wanted) {
             present.add(hub.subscribeRemote(this, interest));
         }

@@ -1,8 +1,10 @@
 package io.synap.server.data.pubsub;
 
 import io.netty.util.concurrent.EventExecutor;
+import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.forwarding.InterestSender;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.socket.VertxInternals;
 import io.synap.server.core.topology.LeaderTracker;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte MESSAGE = 0;
     private static final byte MEMBERS = 1;
+    private static final byte HEAP_FULL = 2;
+
+    /** For this long after {@link #HEAP_FULL}, a member refuses subscriptions. The next one asks the leader again. */
+    private static final long REFUSAL_MILLIS = 1_000;
 
     private final PubSubService hub;
     private final DataNode node;
@@ -37,6 +44,9 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
 
     /** Whether there was an election or a transfer since the last complete registration. */
     private final AtomicBoolean failover = new AtomicBoolean(true);
+
+    /** When the leader has last reported a full heap. */
+    private volatile @Nullable Long heapFullMillis;
 
     private PubSubRelay(PubSubService hub, DataNode node, Executor timeout) {
         super(node, MemberLink.Kind.PUBSUB);
@@ -98,6 +108,34 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         }
     }
 
+    /** Tells a member that the leader has no heap for its last subscriptions. The member ends them. */
+    static void sendHeapFull(MemberLink link) {
+        InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> out.writeByte(HEAP_FULL));
+    }
+
+    /** @throws SynapException LIMIT_REACHED if the leader has just reported a full heap */
+    void checkLeaderHeap() {
+        Long reported = heapFullMillis;
+        if (reported != null && Math.abs(hub.clock().millis() - reported) < REFUSAL_MILLIS) {
+            throw RetainedHeapLimit.refusal();
+        }
+    }
+
+    /** As {@link #registered}, after subscriptions were added. It also fails as {@link #checkLeaderHeap}. */
+    @Nullable
+    CompletionStage<Void> accepted() {
+        CompletionStage<Void> registered = registered();
+        if (registered != null) {
+            return registered.thenRun(this::checkLeaderHeap);
+        }
+        try {
+            checkLeaderHeap();
+            return null;
+        } catch (SynapException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+
     /** @param groups the queue groups in which a subscriber of this member gets the message */
     static void send(MemberLink link, PubSubMessage message, boolean sharded, List<ChannelInterest> groups) {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> {
@@ -117,10 +155,20 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
 
     @Override
     protected void read(DataInputStream in) throws IOException {
-        if (in.readByte() == MESSAGE) {
-            deliver(in);
-            return;
+        byte type = in.readByte();
+        switch (type) {
+            case MESSAGE -> deliver(in);
+            case MEMBERS -> expectMembers(in);
+            case HEAP_FULL -> {
+                heapFullMillis = hub.clock().millis();
+                // A large subscription must end before the leader has received all of it.
+                releaseWaiters();
+            }
+            default -> throw new IOException("unknown pub/sub message " + type);
         }
+    }
+
+    private void expectMembers(DataInputStream in) throws IOException {
         Set<String> members = new HashSet<>();
         while (in.available() > 0) {
             members.add(in.readUTF());

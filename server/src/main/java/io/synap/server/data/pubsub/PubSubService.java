@@ -79,6 +79,10 @@ public final class PubSubService {
         return metrics;
     }
 
+    Clock clock() {
+        return clock;
+    }
+
     public PubSubLimits limits() {
         return limits;
     }
@@ -139,7 +143,7 @@ public final class PubSubService {
 
     /**
      * Adds a subscription; called on the subscriber's event loop. The subscription receives all messages that are published
-     * after the return; on a follower, after {@link #registeredWithLeader}.
+     * after the return; on a follower, after {@link #acceptedByLeader}.
      *
      * @param group the queue group, in which one member receives each message; null for none
      * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
@@ -150,6 +154,10 @@ public final class PubSubService {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
         RetainedHeapLimit.check();
+        PubSubRelay present = relay;
+        if (present != null) {
+            present.checkLeaderHeap();
+        }
         PubSubSubscription made = add(who, pattern, group);
         subscribed.increment();
         register(made, 1);
@@ -229,6 +237,13 @@ public final class PubSubService {
     CompletionStage<Void> registeredWithLeader() {
         PubSubRelay present = relay;
         return present == null ? null : present.registered();
+    }
+
+    /** See {@link PubSubRelay#accepted}. */
+    @Nullable
+    CompletionStage<Void> acceptedByLeader() {
+        PubSubRelay present = relay;
+        return present == null ? null : present.accepted();
     }
 
     /** Whether another node chooses the receivers in queue groups. */

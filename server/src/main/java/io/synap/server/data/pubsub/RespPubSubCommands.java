@@ -123,6 +123,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             }
         }
         call.connection().client().who().noteSubscription();
+        int before = own.size();
         try {
             for (int i = 1; i < call.count(); i++) {
                 ChannelPattern pattern = argument(call, i, reading);
@@ -130,13 +131,13 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
                 confirm(call, own, pattern);
             }
         } finally {
-            awaitLeader(call);
+            awaitLeader(call, own.size() > before);
         }
     }
 
-    /** On a follower, the client gets its confirmations when the leader counts it as they say. */
-    private void awaitLeader(RespCommandContext call) {
-        CompletionStage<Void> registered = hub.registeredWithLeader();
+    /** On a follower, the client gets its confirmations when the leader counts it as they say. A refusal closes the connection. */
+    private void awaitLeader(RespCommandContext call, boolean hasAdded) {
+        CompletionStage<Void> registered = hasAdded ? hub.acceptedByLeader() : hub.registeredWithLeader();
         if (registered != null) {
             call.connection().subscriptions().confirmAfter(registered);
         }
@@ -154,7 +155,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             confirm(call, own, pattern);
         }
         if (call.count() > 1) {
-            awaitLeader(call);
+            awaitLeader(call, false);
             return;
         }
         List<ChannelPattern> all = own.all(kind);
@@ -162,7 +163,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             own.remove(each);
             confirm(call, own, each);
         }
-        awaitLeader(call);
+        awaitLeader(call, false);
         if (all.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(call.name());

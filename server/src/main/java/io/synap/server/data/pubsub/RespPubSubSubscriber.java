@@ -58,6 +58,11 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
         return List.copyOf(of(kind).keySet());
     }
 
+    /** The number of subscriptions of all kinds. */
+    int size() {
+        return channels.size() + patterns.size() + shardChannels.size();
+    }
+
     /** The count in replies to SUBSCRIBE: channels and patterns together, shard channels separately. */
     int count(ChannelPattern.Kind kind) {
         return kind == ChannelPattern.Kind.SHARD_CHANNEL ? shardChannels.size() : channels.size() + patterns.size();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.forwarding.SteppedMemberLinks;
+import io.synap.server.core.limit.FakeHeap;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,18 @@ class PresenceRelayTest {
     void theLimitOfARoomHoldsAcrossNodes() {
         IntStream.range(0, 3).forEach(node -> join(node, "m" + node));
         assertThatThrownBy(() -> join(1, "late")).hasMessageContaining("presence.members_max");
+    }
+
+    @Test
+    void aLeaderWithAFullHeapRefusesTheJoinsOfOtherNodes() {
+        PresenceService.Hold hold = nodes.get(1).join(ROOM, "late", Bytes.EMPTY);
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(70, 0);
+            cluster.deliver();
+        }
+
+        assertThatThrownBy(hold::confirm).hasMessageContaining("heap");
+        assertThat(nodes.getFirst().total()).isZero();
     }
 
     @Test

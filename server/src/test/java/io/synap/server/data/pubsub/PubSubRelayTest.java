@@ -7,13 +7,15 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.cluster.forwarding.SteppedMemberLinks;
+import io.synap.server.core.account.SteppedClock;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.limit.FakeHeap;
 import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import java.nio.charset.StandardCharsets;
-import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,7 @@ class PubSubRelayTest {
 
     private final SteppedMemberLinks cluster = new SteppedMemberLinks();
     private final List<PubSubService> hubs = new ArrayList<>();
+    private final SteppedClock clock = new SteppedClock();
     private final List<Runnable> timeouts = new ArrayList<>();
 
     private final class Reader implements PubSubSubscriber {
@@ -118,7 +121,7 @@ class PubSubRelayTest {
     @BeforeEach
     void start() {
         for (int i = 0; i < 3; i++) {
-            hubs.add(new PubSubService(new PubSubLimits(5_000, 64, 1024), Clock.systemUTC(), 0));
+            hubs.add(new PubSubService(new PubSubLimits(5_000, 64, 1024), clock, 0));
             PubSubRelay.connect(hubs.getLast(), cluster.add(), cluster::loop, timeouts::add);
         }
         cluster.elect(0);
@@ -168,6 +171,45 @@ class PubSubRelayTest {
         cluster.link(1);
         // The limit applies to each member.
         assertThat(known).isCompletedWithValue(8_000);
+    }
+
+    @Test
+    void aLeaderWithAFullHeapRefusesSubscriptionsOfOtherMembersBeforeItHasThemAll() {
+        IntStream.range(0, 4_000).forEach(i -> new Reader(1, "channel-" + i, null));
+        CompletionStage<Integer> takenAtRefusal = Objects.requireNonNull(new Worker(1).subscription.ready())
+                .handle((_, refusal) -> {
+                    assertThat(refusal).hasMessageContaining("heap");
+                    return hubs.getFirst().subscriptions();
+                });
+        deliverToAFullHeap();
+
+        assertThat(takenAtRefusal.toCompletableFuture().join()).isLessThan(4_000);
+        assertThatThrownBy(() -> new Reader(1)).hasMessageContaining("heap");
+        clock.advance(Duration.ofSeconds(1));
+        CompletionStage<Void> later = new Worker(1).subscription.ready();
+        cluster.deliver();
+        assertThat(later).isCompleted();
+    }
+
+    @Test
+    void aLeaderWithAFullHeapAcceptsFurtherSubscribersOfAChannel() {
+        Reader first = new Reader(1);
+        cluster.deliver();
+        Reader second = new Reader(1);
+        deliverToAFullHeap();
+        Reader third = new Reader(1);
+
+        publish(0, "a");
+        cluster.deliver();
+        assertThat(List.of(first, second, third))
+                .allSatisfy(each -> assertThat(each.got).containsExactly("a"));
+    }
+
+    private void deliverToAFullHeap() {
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(70, 0);
+            cluster.deliver();
+        }
     }
 
     @Test
