@@ -87,7 +87,7 @@ final class HttpRequestDispatcher {
             return;
         }
         boolean mustWait = PipeliningBackpressure.mustWait(request, connection);
-        HttpServerExchange exchange = open(request, connection);
+        HttpServerExchange exchange = open(request, connection, out);
         if (mustWait) {
             PipeliningBackpressure.await(exchange, () -> begin(exchange), () -> replies.abandon(exchange));
         } else {
@@ -206,8 +206,8 @@ final class HttpRequestDispatcher {
 
     /** A request whose first line or headers are too long or invalid. */
     void handleInvalid(HttpServerRequest request) {
-        HttpServerExchange exchange = open(request, connections.of(request));
-        out.clear();
+        // It can start within the handler of another request, which ends the response before it.
+        HttpServerExchange exchange = open(request, connections.of(request), new JsonResultEncoder(256));
         ErrorCode code = InvalidRequestClassifier.codeOf(request);
         exchange.fail(code, code.message());
         exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
@@ -215,8 +215,9 @@ final class HttpRequestDispatcher {
         exchange.closeConnection();
     }
 
-    private HttpServerExchange open(HttpServerRequest request, HttpConnectionState connection) {
-        HttpServerExchange exchange = new HttpServerExchange(this, request, connection, out);
+    private HttpServerExchange open(
+            HttpServerRequest request, HttpConnectionState connection, JsonResultEncoder output) {
+        HttpServerExchange exchange = new HttpServerExchange(this, request, connection, output);
         commands.trace(exchange);
         connection.requested(exchange.startNanos());
         if (connection.encoder != null) {

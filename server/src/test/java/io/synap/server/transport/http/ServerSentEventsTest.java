@@ -8,6 +8,8 @@ import io.synap.server.transport.sse.SseLimits;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -140,6 +142,34 @@ final class ServerSentEventsTest {
                 last = each;
             }
             assertThat(last).startsWith("event: end\ndata: {\"type\":\"end\",\"code\":\"SLOW_CONSUMER\"");
+        }
+    }
+
+    /** The end of the stream starts the next request, while the handler of the publisher runs. */
+    @Test
+    void anInvalidRequestBehindASlowStreamLeavesThePublishersReplyAlone() throws IOException {
+        String body = "{\"command\":\"pubsub.publish\",\"payload\":{\"topic\":\"a\",\"payload\":\"" + "x".repeat(60_000)
+                + "\"}}";
+        List<Socket> streams = new ArrayList<>();
+        try {
+            // At least one shares the event loop of the publisher.
+            for (int i = 0; i < 4; i++) {
+                streams.add(server.connect());
+                streams.getLast()
+                        .getOutputStream()
+                        .write(("GET " + LIVE
+                                        + " HTTP/1.1\r\nHost: localhost\r\n\r\nGET / HTTP/1.1\r\nno header\r\n\r\n")
+                                .getBytes(StandardCharsets.US_ASCII));
+            }
+            Eventually.until(() -> server.pubSub.subscriptions() == streams.size());
+
+            while (server.pubSub.subscriptions() > 0) {
+                assertThat(server.ask("POST /api/v1/command", body)).startsWith("200 {'success':true");
+            }
+        } finally {
+            for (Socket each : streams) {
+                each.close();
+            }
         }
     }
 
