@@ -365,7 +365,12 @@ public final class ReplyScheduler {
                 return;
             }
             try (var _ = RequestLoggingContext.of(reply)) {
-                if (failure != null) {
+                if (failure instanceof UnexecutedCommandException unexecuted) {
+                    access.beginCommand();
+                    if (router.reroute(reply, unexecuted.refusal)) {
+                        return;
+                    }
+                } else if (failure != null) {
                     fail(reply, failure);
                 } else {
                     answer.accept(value);

@@ -7,7 +7,6 @@ import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.data.kv.RespKeyspaceCommands.KeyCollector;
 import io.synap.server.transport.resp.RespCaller;
-import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
@@ -69,7 +68,7 @@ final class RespKeysCommand {
             return;
         }
         long began = System.nanoTime();
-        try {
+        try (var _ = loop.scope().enter(connection.client())) {
             visit(began + EventLoopTimeSlices.SLICE_NANOS);
             connection.gathered(cursor == 0 ? 0 : gathered.bytes());
         } catch (SynapException refused) {
@@ -86,8 +85,6 @@ final class RespKeysCommand {
             gathered.discard();
             connection.failed(fault);
             return;
-        } finally {
-            RespClientState.release(loop.access());
         }
         nanos += System.nanoTime() - began;
         if (cursor != 0) {
@@ -107,7 +104,6 @@ final class RespKeysCommand {
         ShardAccessor access = loop.access();
         access.tick();
         gathered.guard.beginCommand();
-        connection.client().use(access);
         int steps = 0;
         do {
             cursor = access.keys().scan(cursor, STEP_KEYS, collector, collector::room);

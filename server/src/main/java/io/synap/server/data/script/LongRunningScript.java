@@ -4,7 +4,6 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.transport.resp.RespCaller;
-import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
@@ -72,7 +71,7 @@ final class LongRunningScript {
 
     private void slice() {
         long before = access.lastWrite();
-        try {
+        try (var _ = loop.scope().enter(caller.client())) {
             if (!resume()) {
                 schedule();
                 return;
@@ -110,7 +109,6 @@ final class LongRunningScript {
             } else {
                 access.commit();
             }
-            RespClientState.release(access);
             access.endBatch();
         }
     }

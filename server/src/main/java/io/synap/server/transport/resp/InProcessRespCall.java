@@ -4,6 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.dispatch.RedisCommandBridge;
+import io.synap.server.core.dispatch.UnexecutedCommandException;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
@@ -67,7 +68,7 @@ final class InProcessRespCall implements RespCaller {
         long changes = access.changes();
         RespReplyEncoder reply = beginReply();
         awaitsLog = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
-        try {
+        try (var _ = loop.scope().enter(client)) {
             call.begin(this, parsed, command);
             if (!awaitsLog) {
                 call.handle(command);
@@ -77,7 +78,6 @@ final class InProcessRespCall implements RespCaller {
             }
         } finally {
             hasChanged |= access.changes() != changes;
-            RespClientState.release(access);
             progress = call.takeProgress();
             reply.discard();
         }
@@ -127,7 +127,7 @@ final class InProcessRespCall implements RespCaller {
     private void later(Runnable step) {
         access.tick();
         access.beginCommand();
-        try {
+        try (var _ = loop.scope().enter(client)) {
             step.run();
         } catch (ShardBusyException busy) {
             if (busy.isOverdue() && !hasChanged) {
@@ -138,7 +138,6 @@ final class InProcessRespCall implements RespCaller {
         } catch (RuntimeException wrong) {
             failed(wrong);
         } finally {
-            RespClientState.release(access);
             access.endBatch();
         }
     }
@@ -262,7 +261,12 @@ final class InProcessRespCall implements RespCaller {
 
     @Override
     public void failed(Throwable cause) {
+        boolean isRepeatable = progress != null && progress.isRepeatable() && !hasChanged;
         end();
-        result.completeExceptionally(cause instanceof RuntimeException known ? translated(known) : cause);
+        if (isRepeatable && cause instanceof SynapException refusal) {
+            result.completeExceptionally(new UnexecutedCommandException(refusal));
+        } else {
+            result.completeExceptionally(cause instanceof RuntimeException known ? translated(known) : cause);
+        }
     }
 }

@@ -2,11 +2,9 @@ package io.synap.server.transport.resp;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.server.core.command.AccessControl;
-import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
-import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.ArrayList;
@@ -189,18 +187,6 @@ public final class RespClientState implements AccessControl.Client {
 
     public int database() {
         return database;
-    }
-
-    /** Lets an accessor work for this client: in its database, and with the rooms that are keys for it. */
-    public void use(ShardAccessor access) {
-        access.select(database);
-        access.rooms().setRights(identity().rights());
-    }
-
-    /** Ends {@link #use} before the end of a turn. Named commands can share the accessor: they use database 0, and no room is a key. */
-    public static void release(ShardAccessor access) {
-        access.select(0);
-        access.rooms().setRights(EffectivePermissions.NONE);
     }
 
     public void select(int number) {

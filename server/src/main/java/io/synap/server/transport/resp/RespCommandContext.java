@@ -87,7 +87,7 @@ public final class RespCommandContext {
         missed = false;
         named = 0;
         from.client().executing(commandName);
-        from.client().use(access());
+        loop.scope().refresh(from.client());
     }
 
     /** A call for the commands within this one. */

@@ -39,6 +39,7 @@ public final class RespEventLoop {
     private final RespSettings settings;
     private final EventExecutor eventLoop;
     private final ShardAccessor access;
+    private final RespClientScope scope;
     private final WalSyncBarrier gate;
     private final ReplicaAckBarrier replicas;
     private final RespCommandMetrics metrics;
@@ -81,6 +82,7 @@ public final class RespEventLoop {
         this.metrics = metrics;
         this.tunnels = tunnels;
         this.access = access;
+        this.scope = new RespClientScope(access);
         this.gate = new WalSyncBarrier(shared.node(), eventLoop);
         this.replicas = new ReplicaAckBarrier(shared.node(), eventLoop);
         this.tracing = metrics.tracing();
@@ -129,6 +131,10 @@ public final class RespEventLoop {
 
     public ShardAccessor access() {
         return access;
+    }
+
+    public RespClientScope scope() {
+        return scope;
     }
 
     public AtomicCommandExecutor atomic() {
@@ -222,7 +228,9 @@ public final class RespEventLoop {
         RespClientState client = connection.client();
         shared.monitors().end(connection);
         client.who().identity(identity, client.isSubscriber());
-        client.use(access);
+        if (scope.isOpen()) {
+            scope.refresh(client);
+        }
         fastPath.beginBatch(connection.client());
     }
 
@@ -271,7 +279,6 @@ public final class RespEventLoop {
         long before = commandCount;
         noted = access.lastWrite();
         access.tick();
-        connection.client().use(access);
         pauses.refresh();
         slow.begin(began, end);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
@@ -280,7 +287,7 @@ public final class RespEventLoop {
         int sliceBytes = shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.SPARED_BYTES : SLICE_BYTES;
         long at = start;
         executing = true;
-        try {
+        try (var _ = scope.enter(connection.client())) {
             connection.appendMessages(reply);
             while (at < end && !stops.any()) {
                 long next = step(connection, at, end);
@@ -359,10 +366,9 @@ public final class RespEventLoop {
     boolean answer(RespConnection connection, long awaited, BlockingCommand.Attempt attempt) {
         noted = access.lastWrite();
         access.tick();
-        connection.client().use(access);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         executing = true;
-        try {
+        try (var _ = scope.enter(connection.client())) {
             reply.mark();
             boolean answered;
             try {
@@ -405,10 +411,11 @@ public final class RespEventLoop {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
         access.tick();
-        connection.client().use(access);
         slow.begin(System.nanoTime(), end);
-        if (!dispatch(connection, started.arguments())) {
-            started.hold();
+        try (var _ = scope.enter(connection.client())) {
+            if (!dispatch(connection, started.arguments())) {
+                started.hold();
+            }
         }
         reply.discard();
         access.endBatch();

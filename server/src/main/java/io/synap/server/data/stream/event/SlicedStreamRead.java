@@ -7,7 +7,6 @@ import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.RespCaller;
-import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespEventLoop;
 import io.synap.server.transport.resp.SuspendedCommand;
@@ -117,10 +116,9 @@ final class SlicedStreamRead {
         }
         long began = System.nanoTime();
         Runnable next;
-        try {
+        try (var _ = loop.scope().enter(connection.client())) {
             loop.access().tick();
             loop.call().reply().beginSlice();
-            connection.client().use(loop.access());
             next = slices(began);
             awaited = Math.max(awaited, loop.access().takeAwaited());
             connection.gathered(position == parts.size() ? 0 : bytes());
@@ -141,8 +139,6 @@ final class SlicedStreamRead {
             discard();
             connection.failed(fault);
             return;
-        } finally {
-            RespClientState.release(loop.access());
         }
         nanos += System.nanoTime() - began;
         if (position < parts.size()) {
