@@ -18,6 +18,8 @@ public enum CommandTrait {
     ON_MEMBER,
     /** It opens a subscription that only the leader serves. */
     LEADER_SUBSCRIPTION,
+    /** It changes accounts, and is answered also if that ends the permissions of its own client. */
+    CHANGES_ACCOUNTS,
     /** A member without a leader answers it, if the client accepts stale reads. */
     SIGN_IN,
     /** Its routes accept {@code Prefer: respond-async}. */

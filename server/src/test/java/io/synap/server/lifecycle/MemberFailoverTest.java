@@ -119,6 +119,24 @@ class MemberFailoverTest {
     }
 
     @Test
+    void forwardedChangeOfTheOwnAccountIsAnsweredBeforeTheConnectionCloses() throws Exception {
+        cluster.call(leader, "user.create", "{'username':'leaver','password':'a long password','roles':['admin']}");
+        FaultProxy proxy = cluster.proxyOf(follower);
+        String login = "{'user':'leaver','password':'a long password'}";
+        JsonWebSocketClient leaver = cluster.socketAfter(follower, "/ws", "connection.auth", login);
+        JsonWebSocketClient idle = cluster.socketAfter(follower, "/ws", "connection.auth", login);
+        InProcessCluster.succeeded(leaver.ask("kv.set", "{'key':'link','value':'open'}"));
+        proxy.stall(FaultProxy.From.SERVER);
+
+        leaver.send("user.remove", "{'username':'leaver'}");
+        assertNext(idle, "4401");
+        proxy.heal();
+
+        assertNext(leaver, "\"success\":true");
+        assertNext(leaver, "4401");
+    }
+
+    @Test
     void logTailContinuesAtItsCursorOrSaysThatItEnds() throws Exception {
         cluster.call(leader, "logs.create_project", "{'id':'shop'}");
         List<JsonWebSocketClient> tails = new ArrayList<>();
@@ -262,12 +280,25 @@ class MemberFailoverTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"http,true", "http,false", "ws,true", "ws,false", "resp,true", "resp,false", "store,false"})
-    void writeInStepsContinuesAtTheNextLeader(String transport, boolean onLeader) throws Exception {
+    @CsvSource({
+        "http,true,false",
+        "http,false,false",
+        "ws,true,false",
+        "ws,false,false",
+        "resp,true,false",
+        "resp,false,false",
+        "http,true,true",
+        "http,false,true",
+        "ws,true,true",
+        "ws,false,true",
+        "resp,false,true"
+    })
+    void writeInStepsContinuesAtTheNextLeader(String transport, boolean onLeader, boolean stores) throws Exception {
         String member = onLeader ? leader : follower;
         String successor = cluster.followers().getLast();
-        String target = "{" + transport + onLeader + "}copy";
-        String names = "{'source':'large','destination':'" + target + "'}";
+        String target = "{" + transport + onLeader + stores + "}copy";
+        String command = stores ? "set.unionstore" : "key.copy";
+        String names = (stores ? "{'keys':['large']" : "{'source':'large'") + ",'destination':'" + target + "'}";
         try (RespClient redis = new RespClient(cluster.member(member).respPort(), 30_000)) {
             assertThat(redis.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
             fillLarge(redis);
@@ -277,13 +308,13 @@ class MemberFailoverTest {
             switch (transport) {
                 case "http" ->
                     posted = cluster.request(
-                            member, "POST", "/command", "{'command':'key.copy','payload':" + names + "}");
+                            member, "POST", "/command", "{'command':'" + command + "','payload':" + names + "}");
                 case "ws" -> {
-                    socket.send("key.copy", names);
+                    socket.send(command, names);
                     socket.send("set.card", "{'key':'" + target + "'}");
                 }
-                case "resp" -> redis.send("COPY", "large", target);
-                default -> redis.send("SUNIONSTORE", target, "large");
+                default ->
+                    redis.send((stores ? "SUNIONSTORE " + target + " large" : "COPY large " + target).split(" "));
             }
             redis.flush();
             Eventually.until(() -> treeBytes(target) > before);
@@ -293,7 +324,7 @@ class MemberFailoverTest {
             switch (transport) {
                 case "http" -> assertThat(posted.join().body()).startsWith("{\"success\":true");
                 case "ws" -> {
-                    assertNext(socket, "destination");
+                    assertNext(socket, "\"success\":true");
                     assertNext(socket, Integer.toString(LARGE));
                 }
                 default -> assertThat(redis.receive()).isIn(1L, (long) LARGE);

@@ -199,6 +199,7 @@ public final class AccountDescriptors {
     /** One that changes accounts. Users manage their own at the price of any other request. */
     private static CommandSpec change(Permission permission, String name, String summary) {
         return command(permission, name, summary)
+                .with(CommandTrait.CHANGES_ACCOUNTS)
                 .flagged(RedisCommandFlag.WRITE)
                 .counts(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);
     }

@@ -3,6 +3,7 @@ package io.synap.server.core.dispatch;
 import io.synap.extension.http.Traceparent;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -245,6 +246,12 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     public final boolean waits() {
         CommandSpec known = command;
         return known != null && known.waits();
+    }
+
+    /** See {@link CommandTrait#CHANGES_ACCOUNTS}. */
+    public final boolean changesAccounts() {
+        CommandSpec known = command;
+        return known != null && known.has(CommandTrait.CHANGES_ACCOUNTS);
     }
 
     /** Its rate limit class, as far as its command is known. */

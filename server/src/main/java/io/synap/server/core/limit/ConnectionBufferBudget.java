@@ -13,6 +13,7 @@ public final class ConnectionBufferBudget {
 
     private final long bytesMax;
     private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong input = new AtomicLong();
     private final AtomicLong reservedForIdle = new AtomicLong();
 
     public ConnectionBufferBudget(long bytesMax) {
@@ -21,6 +22,15 @@ public final class ConnectionBufferBudget {
 
     public void changed(long bytes) {
         taken.addAndGet(bytes);
+    }
+
+    /** Counts incomplete requests, in addition to {@link #changed}. */
+    public void inputChanged(long bytes) {
+        input.addAndGet(bytes);
+    }
+
+    public long input() {
+        return input.get();
     }
 
     /**

@@ -39,7 +39,7 @@ final class DeferredCalls {
     }
 
     boolean hasOnlyChangesOfAccounts() {
-        return !all.isEmpty() && all.stream().allMatch(each -> each.changesAccounts);
+        return !all.isEmpty() && all.stream().allMatch(WebSocketCall::changesAccounts);
     }
 
     /** A request with this ID that can wait, and precedes the request with that number; null if there is none. */

@@ -5,11 +5,8 @@ import io.synap.server.core.security.ConnectionAuthState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The buffered bytes of one connection, and when it was last active. Confined to its event loop. */
+/** The timeouts of one connection, and the check of its permissions. Confined to its event loop. */
 final class WebSocketActivityTracker {
-    /** A connection that buffers less than this is not closed when all buffers together exceed their limit. */
-    static final long SPARED_BYTES = 64 * 1024;
-
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** The authentication timeout of a new connection. */
@@ -17,9 +14,6 @@ final class WebSocketActivityTracker {
 
     private final WebSocketSettings settings;
     private final long openedNanos;
-    private long heldBytes;
-    private long bytesAfterTurn;
-    private boolean hasLargeReply;
     private long receivedNanos;
     /** Start of the idle time, unless the client has sent something since. */
     private long idleSinceNanos;
@@ -61,38 +55,6 @@ final class WebSocketActivityTracker {
 
     void readingPaused() {
         reading = false;
-    }
-
-    /** The buffered bytes, as counted in the budget of all connections. */
-    long heldBytes() {
-        return heldBytes;
-    }
-
-    void heldBytes(long bytes) {
-        heldBytes = bytes;
-    }
-
-    void largeReplyWritten() {
-        hasLargeReply = true;
-    }
-
-    /**
-     * The setting that the buffers exceed at the end of a turn; null for none. Replies were admitted before their commands.
-     *
-     * @param isUnadmitted whether the turn has buffered events or input
-     */
-    @Nullable
-    String exceededLimit(boolean isUnadmitted, long outputBytes, ConnectionBufferBudget budget) {
-        long before = bytesAfterTurn;
-        bytesAfterTurn = heldBytes;
-        hasLargeReply &= outputBytes > SPARED_BYTES;
-        if (!isUnadmitted || hasLargeReply || heldBytes <= before) {
-            return null;
-        }
-        if (heldBytes > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
-            return "websocket.output_bytes_max";
-        }
-        return heldBytes > SPARED_BYTES && budget.isExceeded() ? "websocket.buffers_bytes_max" : null;
     }
 
     /** Why the client loses its connection: it has not authenticated in time, or other permissions allowed its work. Null for neither. */

@@ -11,16 +11,11 @@ import io.synap.server.core.limit.ConnectionBufferBudget;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.ConnectionAuthState;
 import io.synap.server.core.value.BufferedResultEncoder;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A call of a client on its WebSocket. Confined to its event loop. */
 abstract class WebSocketCall extends ConnectionCommandCall {
     final WebSocketConnection connection;
-    /** Whether it can change the permissions of its own client, who must still get the answer. */
-    boolean changesAccounts;
-
     private BufferedResultEncoder out;
 
     WebSocketCall(WebSocketConnection connection) {
@@ -82,12 +77,6 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     @Override
     protected CommandExecutor commandLoop() {
         return connection.loop().commands();
-    }
-
-    @Override
-    public <T> void awaitAccounts(CompletionStage<T> change, Consumer<T> reply) {
-        changesAccounts = true;
-        await(change, reply);
     }
 
     /** Other calls write into the shared output before this one continues. */

@@ -5,7 +5,12 @@ import io.synap.server.transport.http.UpgradedConnection;
 import java.util.Map;
 
 /** A WebSocket in the list of connections. Thread-safe; its numbers may be slightly outdated. */
-record WebSocketClientListEntry(WebSocketConnection connection, ProtocolUpgrade upgrade) implements UpgradedConnection {
+record WebSocketClientListEntry(
+        WebSocketConnection connection,
+        ProtocolUpgrade upgrade,
+        WebSocketActivityTracker activity,
+        WebSocketBufferAccounting buffers)
+        implements UpgradedConnection {
     @Override
     public void disconnect() {
         connection.executor().execute(() -> connection.close(CloseCode.DISCONNECTED, "closed by an operator"));
@@ -13,13 +18,12 @@ record WebSocketClientListEntry(WebSocketConnection connection, ProtocolUpgrade 
 
     @Override
     public Map<String, Object> describe(long nowNanos) {
-        WebSocketActivityTracker activity = connection.activity();
         Map<String, Object> facts = describeClient(nowNanos);
         facts.put("idle", Math.max(0, nowNanos - activity.receivedNanos()) / NANOS_PER_SECOND);
         facts.put("path", upgrade.template());
         facts.put("subprotocol", connection.codec().subprotocol());
         facts.put("subscriptions", connection.subscriptions());
-        facts.put("unsent", activity.heldBytes());
+        facts.put("unsent", buffers.heldBytes());
         return facts;
     }
 

@@ -336,6 +336,8 @@ final class WebSocketCommandPipeline {
         forwarder().add(call, shard, shards);
         if (call.waits()) {
             deferred().awaitsData(call);
+        } else if (call.changesAccounts()) {
+            deferred().add(call);
         }
     }
 
@@ -437,7 +439,7 @@ final class WebSocketCommandPipeline {
         }
         if (large == null) {
             connection.output().answer(call.out());
-            if (call.out().size() > WebSocketActivityTracker.SPARED_BYTES) {
+            if (call.out().size() > WebSocketBufferAccounting.SPARED_BYTES) {
                 connection.accountLargeReply();
             }
         } else {

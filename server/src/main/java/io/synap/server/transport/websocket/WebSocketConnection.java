@@ -45,6 +45,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     private final WebSocketOutput output;
     private final ClosingHandshake closing;
     private final WebSocketActivityTracker activity;
+    private final WebSocketBufferAccounting buffers;
     private final WebSocketCommandPipeline commands;
     private final WebSocketFlowControl events;
 
@@ -70,13 +71,14 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
                 loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
         this.input = new WebSocketInputQueue(this, reader);
         this.upgrade = exchange.upgrade();
-        this.listed = new WebSocketClientListEntry(this, upgrade);
         this.context = ProtocolUpgrade.prepare(exchange, this);
         this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
         this.closing = new ClosingHandshake(context, output);
         this.commands = new WebSocketCommandPipeline(this, exchange);
         this.events = new WebSocketFlowControl(this);
+        this.buffers = new WebSocketBufferAccounting(loop.settings(), loop.budget());
         this.activity = new WebSocketActivityTracker(loop.settings(), System.nanoTime());
+        this.listed = new WebSocketClientListEntry(this, upgrade, activity, buffers);
     }
 
     /** Answers the handshake, and opens the path's subscription if it has one. */
@@ -242,7 +244,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     /** Whether further commands must wait. */
     boolean isBlocked() {
         long unreadMax = loop.budget().isNearlyFull()
-                ? WebSocketActivityTracker.SPARED_BYTES / 2
+                ? WebSocketBufferAccounting.SPARED_BYTES / 2
                 : loop.settings().outputBytesMax() / 2;
         return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
     }
@@ -336,20 +338,17 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     /** Counts a large reply at once, because other commands run before the end of the turn. */
     void accountLargeReply() {
-        activity.largeReplyWritten();
+        buffers.largeReplyWritten();
         account();
     }
 
     private void account() {
-        long now = output.bytes() + reader.heldBytes() + (deflation == null ? 0 : deflation.heldBytes());
-        loop.budget().changed(now - activity.heldBytes());
-        activity.heldBytes(now);
+        buffers.update(reader.heldBytes(), output.bytes() + (deflation == null ? 0 : deflation.heldBytes()));
     }
 
     private void checkBuffers() {
         account();
-        boolean isUnadmitted = events.takeSent() || echo || reader.heldBytes() > WebSocketActivityTracker.SPARED_BYTES;
-        String limit = activity.exceededLimit(isUnadmitted, output.bytes(), loop.budget());
+        String limit = buffers.exceededLimit(events.takeSent() || echo, output.bytes());
         if (limit != null && !closing.isStarted()) {
             slow(limit + " is exceeded");
         }
@@ -483,15 +482,10 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         cancelAll();
         input.release();
         output.release();
-        loop.budget().changed(-activity.heldBytes());
-        activity.heldBytes(0);
+        buffers.update(0, 0);
         loop.metrics().closed(closing.code());
         loop.closed(this);
         upgrade.closed(listed);
-    }
-
-    WebSocketActivityTracker activity() {
-        return activity;
     }
 
     int subscriptions() {

@@ -48,6 +48,39 @@ final class WebSocketInputMemoryTest {
     }
 
     @Test
+    void smallIncompleteMessagesOfManyConnectionsAreLimitedTogether() throws IOException {
+        List<RawWebSocketClient> clients = new ArrayList<>();
+        HttpServerFixture server = start(256 << 10);
+        try {
+            for (int i = 0; i < 8; i++) {
+                clients.add(RawWebSocketClient.open(server, "/ws"));
+            }
+            List<Integer> answers = new ArrayList<>();
+            for (RawWebSocketClient each : clients) {
+                each.send(RawWebSocketClient.TEXT, new byte[30 << 10]).send(CONTINUATION, new byte[1]);
+                each.send(CONTINUATION, new byte[20 << 10]).send(FIN | RawWebSocketClient.PING, new byte[0]);
+                // The first pong can precede the close frame of the same turn.
+                int first = each.readFrame().opcode();
+                answers.add(
+                        first == CLOSE
+                                ? first
+                                : each.send(FIN | RawWebSocketClient.PING, new byte[0])
+                                        .readFrame()
+                                        .opcode());
+            }
+
+            assertThat(answers).startsWith(RawWebSocketClient.PONG).endsWith(CLOSE);
+            assertThat(clients.getFirst().send(FIN | CONTINUATION, new byte[0]).readText())
+                    .contains("'success':false");
+        } finally {
+            for (RawWebSocketClient client : clients) {
+                client.close();
+            }
+            server.close();
+        }
+    }
+
+    @Test
     void aMessageIsNotCopiedForEachFragment() throws IOException {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         try (HttpServerFixture server = start(64 << 20);
