@@ -99,7 +99,9 @@ final class SharedGroupReferenceModelTest {
         assertThat(store.read(consumer, count)).isEqualTo(Objects.requireNonNullElse(expected, ""));
         assertThat(store.outcome.rejection()).isEqualTo(expected == null ? ErrorCode.LIMIT_REACHED : null);
         if (expected == null) {
-            assertThat(store.outcome.number()).as("the pending events of a full group").isPositive();
+            assertThat(store.outcome.number())
+                    .as("the pending events of a full group")
+                    .isPositive();
         } else {
             assertThat(store.outcome.number()).isEqualTo(store.out.size());
         }
