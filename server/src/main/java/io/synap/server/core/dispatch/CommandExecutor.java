@@ -153,10 +153,11 @@ public final class CommandExecutor {
             CommandMetricsRecorder.Counter counter,
             @Nullable IdempotencySequencer session) {
         reply.counted(command, counter);
-        runner.router.route(reply, command);
+        // Also before it is forwarded, because this node buffers the reply.
         if (reply.isMemoryShort() && command.returnsData()) {
             throw new ReplyBackpressureException();
         }
+        runner.router.route(reply, command);
         if (reply.hookResponses == null && reply.prerequisites == 0 && reply.suspendedFor == null) {
             control.check(command, reply);
         } else {

@@ -118,6 +118,12 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         return true;
     }
 
+    /** Answers in place of a reply that {@link #exceedsBudget}. */
+    public final void refuseForMemory() {
+        ReplyScheduler.refuseForMemory(this);
+        send(0);
+    }
+
     /** Answers a request that was not executed. */
     public final void refuse(ErrorCode code) {
         fail(code, code.message());

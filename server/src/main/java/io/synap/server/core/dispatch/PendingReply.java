@@ -428,9 +428,15 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
-    final boolean isLongRead() {
+    final boolean isLongRead(int replyBytes) {
         CommandSpec known = command;
-        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
+        return replyBytes > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
+    }
+
+    /** Whether a reply of this size is dropped, because the unread replies exceed their budget. */
+    public final boolean exceedsBudget(int replyBytes) {
+        ConnectionBufferBudget budget = unread();
+        return budget != null && budget.isExceeded() && isLongRead(replyBytes);
     }
 
     final boolean isRepeatable() {

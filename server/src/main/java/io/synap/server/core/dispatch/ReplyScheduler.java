@@ -97,7 +97,10 @@ public final class ReplyScheduler {
         try (var _ = RequestLoggingContext.of(reply)) {
             running = reply;
             reply.handle();
-            if (reply.isMemoryShort() && !reply.isDeferred() && reply.isLongRead() && reply.isRepeatable()) {
+            if (reply.isMemoryShort()
+                    && !reply.isDeferred()
+                    && reply.isLongRead(reply.out().size())
+                    && reply.isRepeatable()) {
                 throw new ReplyBackpressureException();
             }
         } catch (ReplyBackpressureException full) {
@@ -179,7 +182,7 @@ public final class ReplyScheduler {
         return System.nanoTime() - reply.capacityDeadlineNanos > 0;
     }
 
-    private static void refuseForMemory(PendingReply reply) {
+    static void refuseForMemory(PendingReply reply) {
         LimitHitCounter.UNREAD_REPLIES.reached();
         reply.fail(
                 ErrorCode.OVERLOADED,
@@ -385,8 +388,7 @@ public final class ReplyScheduler {
     /** Sends the reply when everything that it shows is as durable as required. */
     private void complete(PendingReply reply) {
         reply.holdsLaterCommands(false);
-        ConnectionBufferBudget unread = reply.unread();
-        if (unread != null && unread.isExceeded() && reply.isLongRead()) {
+        if (reply.unread() != null && reply.exceedsBudget(reply.out().size())) {
             refuseForMemory(reply);
         }
         if (reply.durability().onDisk()) {

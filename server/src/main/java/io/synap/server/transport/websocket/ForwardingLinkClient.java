@@ -162,6 +162,9 @@ final class ForwardingLinkClient {
         try {
             if (frame.isText()) {
                 marked(frame.textData());
+            } else if (isWholeAnswer(frame)
+                    && owner.dropsAnswer(answering, frame.binaryData().length())) {
+                answering = NO_ANSWER;
             } else if (frame.isBinary() || frame.isContinuation()) {
                 if (frame.isContinuation() || announce()) {
                     deliver(frame);
@@ -180,6 +183,10 @@ final class ForwardingLinkClient {
             paused = true;
             open.pause();
         }
+    }
+
+    private boolean isWholeAnswer(WebSocketFrame frame) {
+        return frame.isBinary() && frame.isFinal() && answering != NO_ANSWER;
     }
 
     private void marked(String text) {
@@ -226,6 +233,9 @@ final class ForwardingLinkClient {
         ForwardedReplyFragments large = fragments;
         if (large == null) {
             connection.output().forwarded(content);
+            if (answering != NO_ANSWER && content.length > WebSocketBufferAccounting.SPARED_BYTES) {
+                connection.accountLargeReply();
+            }
         } else {
             large.add(content, frame.isFinal());
             if (frame.isBinary()) {

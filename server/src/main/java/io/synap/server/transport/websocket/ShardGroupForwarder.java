@@ -357,6 +357,16 @@ final class ShardGroupForwarder {
         return !call.isResubscription();
     }
 
+    /** Replaces an answer with an error if this node has no memory for it, and returns whether it did. */
+    boolean dropsAnswer(long number, int bytes) {
+        ForwardedRequest request = Objects.requireNonNull(requests.get(number));
+        boolean drops = !subscriptions.has(number) && request.call.exceedsBudget(bytes);
+        if (drops) {
+            remove(number).call.refuseForMemory();
+        }
+        return drops;
+    }
+
     /** The answer is in the client's output. */
     void answered(long number) {
         ForwardedRequest request = remove(number);
