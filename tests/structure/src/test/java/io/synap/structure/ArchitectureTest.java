@@ -56,6 +56,7 @@ final class ArchitectureTest {
             "BlockingCommand",
             "CrossSlotCheck",
             "RespCaller",
+            "RespClientScope",
             "RespClientState",
             "RespCommandContext",
             "RespCommandEntry",

@@ -25,6 +25,18 @@ public interface RedisCommandBridge {
         public static final ConnectionState DEFAULT = new ConnectionState(0, true);
     }
 
+    /** A command was refused in a later turn of the event loop, but has changed nothing. So another node can start it again. */
+    final class UnexecutedCommandException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        final SynapException refusal;
+
+        public UnexecutedCommandException(SynapException refusal) {
+            super(null, refusal, false, false);
+            this.refusal = refusal;
+        }
+    }
+
     /** Creates them for an event loop. Thread-safe. */
     interface Source {
         /** @param replyBytesMax a longer reply is the error REPLY_TOO_LARGE */

@@ -368,15 +368,10 @@ public final class ReplyScheduler {
                 return;
             }
             try (var _ = RequestLoggingContext.of(reply)) {
-                if (failure instanceof UnexecutedCommandException unexecuted) {
-                    access.beginCommand();
-                    if (router.reroute(reply, unexecuted.refusal)) {
-                        return;
-                    }
-                } else if (failure != null) {
-                    fail(reply, failure);
-                } else {
+                if (failure == null) {
                     answer.accept(value);
+                } else if (router.rerouteAwaited(reply, failure)) {
+                    return;
                 }
             } catch (RuntimeException wrong) {
                 fail(reply, wrong);

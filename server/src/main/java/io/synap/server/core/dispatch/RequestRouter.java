@@ -109,6 +109,17 @@ final class RequestRouter {
         return false;
     }
 
+    /** As {@link #reroute}, for a request whose awaited result is a failure. */
+    boolean rerouteAwaited(PendingReply reply, Throwable failure) {
+        if (failure instanceof RedisCommandBridge.UnexecutedCommandException unexecuted) {
+            // Other commands have used the accessor since.
+            access.beginCommand();
+            return reroute(reply, unexecuted.refusal);
+        }
+        ReplyScheduler.fail(reply, failure);
+        return false;
+    }
+
     /** The role can change between the routing of a request and its write. */
     private boolean isAfterTransfer(PendingReply reply, ErrorCode code) {
         return (code == ErrorCode.STARTING || code == ErrorCode.READ_ONLY)

@@ -4,7 +4,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.dispatch.RedisCommandBridge;
-import io.synap.server.core.dispatch.UnexecutedCommandException;
+import io.synap.server.core.dispatch.RedisCommandBridge.UnexecutedCommandException;
 import io.synap.server.core.dispatch.WalFullException;
 import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.core.node.ShardAccessor;
