@@ -76,6 +76,9 @@ final class RespCommandDispatcher {
                 forward(connection, command);
                 return false;
             }
+            if (mustRestartAtNextLeader(connection, command)) {
+                throw new SynapException(ErrorCode.READ_ONLY);
+            }
             check(connection, command, arguments);
             if (mustWait(connection, command, arguments)) {
                 return false;
@@ -170,6 +173,16 @@ final class RespCommandDispatcher {
         } else {
             connection.route().findLeader(redirected);
         }
+    }
+
+    /** The last step of such a write would be refused. A member that relays it does not wait that long for its requests. */
+    private boolean mustRestartAtNextLeader(RespConnection connection, RespCommandEntry command) {
+        SlicedCommandProgress started = connection.progress();
+        return started != null
+                && started.isRepeatable()
+                && command.writes()
+                && connection.client().isForwarded()
+                && node.isBehindLeader();
     }
 
     private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
