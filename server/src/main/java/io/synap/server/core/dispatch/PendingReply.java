@@ -3,6 +3,7 @@ package io.synap.server.core.dispatch;
 import io.synap.extension.http.Traceparent;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RateLimitClass;
 import io.synap.protocol.command.RedisCommandFlag;
@@ -247,6 +248,12 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return known != null && known.waits();
     }
 
+    /** See {@link CommandTrait#CHANGES_ACCOUNTS}. */
+    public final boolean changesAccounts() {
+        CommandSpec known = command;
+        return known != null && known.has(CommandTrait.CHANGES_ACCOUNTS);
+    }
+
     /** Its rate limit class, as far as its command is known. */
     public final RateLimitClass requestClass() {
         CommandSpec known = command;
@@ -421,9 +428,15 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     }
 
     /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
-    final boolean isLongRead() {
+    final boolean isLongRead(int replyBytes) {
         CommandSpec known = command;
-        return out().size() > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
+        return replyBytes > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
+    }
+
+    /** Whether a reply of this size is dropped, because the unread replies exceed their budget. */
+    public final boolean exceedsBudget(int replyBytes) {
+        ConnectionBufferBudget budget = unread();
+        return budget != null && budget.isExceeded() && isLongRead(replyBytes);
     }
 
     final boolean isRepeatable() {
