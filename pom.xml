@@ -689,6 +689,10 @@
           <compilerArgs>
             <arg>-J-XX:TieredStopAtLevel=${compiler.optimization}</arg>
             <arg>-J-XX:+UseSerialGC</arg>
+            <!-- By default javac starts with a heap of 8 MB, and C1 with a small code cache. Both cause full collections. -->
+            <arg>-J-Xms512m</arg>
+            <arg>-J-XX:MetaspaceSize=256m</arg>
+            <arg>-J-XX:ReservedCodeCacheSize=240m</arg>
             <!-- Huge pages save a tenth of the time. Only Linux has the option, and it may be turned off there. -->
             <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
             <arg>-J-XX:+UseTransparentHugePages</arg>

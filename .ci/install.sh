@@ -70,7 +70,10 @@ install_python() {
 
 # What the tests with the tag ci compare with, or use as a client.
 install_peers() {
-    from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server chromium prometheus:promtool \
+    local browsers=(chromium)
+    # The console's tests prefer it. Ubuntu has no such package.
+    if grep -qsx ID=debian /etc/os-release; then browsers+=(chromium-headless-shell); fi
+    from_debian maven:mvn redis-server redis-tools:redis-cli memcached nats-server "${browsers[@]}" prometheus:promtool \
         python3-redis python3-celery python3-rq
     install_python
     from_conda mailpit mailpit=1.30.1

@@ -72,6 +72,8 @@ make_debian_package() {
         -e "s/@SIZE@/$(du -sk "$root" | cut -f 1)/" "$from/control" >"$root/DEBIAN/control"
     chmod -R u=rwX,go=rX "$root"
     chmod 755 "$root"/DEBIAN/p*
-    # Lower levels of xz are quicker, but the package must stay below 77 MB.
-    dpkg-deb -Zxz -z4 --root-owner-group --build "$root" "$packages" >/dev/null
+    # Lower levels of xz are quicker, but the package must stay below 77 MB, also with the start-up caches.
+    local level=4
+    [[ ${SYNAP_AOT:-on} != off ]] || level=0
+    dpkg-deb -Zxz "-z$level" --root-owner-group --build "$root" "$packages" >/dev/null
 }

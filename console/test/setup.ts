@@ -35,10 +35,10 @@ declare module 'vitest' {
 
 /** Starts the server and the browser that all tests share. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
-  const executablePath = (process.env.PATH ?? '')
-    .split(delimiter)
-    .map((folder) => join(folder, 'chromium'))
-    .find(existsSync);
+  const folders = (process.env.PATH ?? '').split(delimiter);
+  // The headless shell takes a third less CPU time. Screenshots and benchmarks use the browser that users have.
+  const names = project.vite.config.mode === 'test' ? ['chromium-headless-shell', 'chromium'] : ['chromium'];
+  const executablePath = names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
   if (!executablePath) throw new Error('chromium is not on the PATH');
   const args = [
     '--disable-gpu',

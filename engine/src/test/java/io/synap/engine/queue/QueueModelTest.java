@@ -140,7 +140,9 @@ final class QueueModelTest {
                 for (QueueEngineFixture.Received each : store.receive("c" + random.nextInt(5), random.nextInt(1, 30))) {
                     QueueEngineFixture.Received before = inFlight.put(each.id(), each);
                     assertThat(each.delivery()).isEqualTo(before == null ? 1 : before.delivery() + 1);
-                    assertThat(acknowledged).doesNotContain(each.payload());
+                    assertThat(acknowledged.contains(each.payload()))
+                            .as(each.payload())
+                            .isFalse();
                 }
                 for (QueueEngineFixture.Received each : List.copyOf(inFlight.values())) {
                     int what = random.nextInt(10);

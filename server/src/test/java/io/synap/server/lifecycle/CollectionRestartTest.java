@@ -61,7 +61,13 @@ class CollectionRestartTest {
     @Test
     @Tag("ci")
     void theStopOfTheServerEndsALongScriptOfAnEmbeddedClient(@TempDir Path folder) throws IOException {
-        SynapServer server = TestServer.start(config(folder));
+        // The script has written, so the stop waits for its timeout.
+        SynapServer server = TestServer.start(
+                "persistence.dir=" + folder,
+                "persistence.fsync=always",
+                "resp.enabled=false",
+                "server.event_loops=1",
+                "scripts.time_millis_max=10000");
         try (SynapClient embedded = SynapClient.over(server.transport(), new ClientOptions())) {
             var _ = embedded.command(
                     "script.eval", new Arguments().text("script", "redis.call('set','k',1) while true do end"));

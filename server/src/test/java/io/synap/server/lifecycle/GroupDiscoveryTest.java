@@ -198,6 +198,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
+    @Tag("nightly")
     void emptyFoundersJoinTheClusterOfANodeThatTheirListLacks() {
         InProcessServerFixture survivor = bootstrap("s1");
 
@@ -217,6 +218,7 @@ class GroupDiscoveryTest {
     }
 
     @Test
+    @Tag("nightly")
     void aListedGroupWithANameServesNobodyUntilItIsAdded() {
         bootstrap("n1");
         grid.stop();

@@ -1,6 +1,8 @@
 package io.synap.server.process;
 
+import io.synap.server.Eventually;
 import io.synap.server.TempDirectories;
+import io.synap.server.TestPorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,7 +16,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 
 /**
- * The classes of this test run for servers in processes of their own, with an archive of those that every server needs. It halves
+ * The classes of this test run for servers in processes of their own, with an archive of those that a cluster member needs. It halves
  * the time to start. A JVM can only use such an archive if all classes are in jars.
  */
 final class ClassDataArchive {
@@ -42,11 +44,19 @@ final class ClassDataArchive {
             ClassDataArchive created =
                     new ClassDataArchive(String.join(File.pathSeparator, path), folder.resolve("classes.jsa"));
             // The JVM writes the archive at its end.
-            ServerProcess.start(List.of(), created.options("ArchiveClassesAtExit"), folder.resolve("data"))
-                    .stop();
+            leadCluster(created.options("ArchiveClassesAtExit"), folder.resolve("data"));
             return created;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Most of these servers are members, which also load Ratis and gRPC. */
+    private static void leadCluster(List<String> options, Path data) {
+        String nodes = "cluster.nodes=[n0@127.0.0.1:" + TestPorts.free() + "]";
+        try (ServerProcess member = ServerProcess.start(List.of(), options, data, "cluster.enabled=true", nodes)) {
+            Eventually.untilAskingRarely(() -> member.log().contains("this server leads the cluster"));
+            member.stop();
         }
     }
 

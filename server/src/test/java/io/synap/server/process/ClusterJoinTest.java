@@ -59,6 +59,7 @@ class ClusterJoinTest {
     }
 
     @Test
+    @Tag("nightly")
     void aSecondServerWithTheNameOfAVoterOrASpareStops() throws InterruptedException {
         members.start(
                 5,

@@ -203,6 +203,7 @@ class ClusterLeaderTest {
 
     /** The entries of the cluster still have room in their file, so the leader does not fail. */
     @Test
+    @Tag("nightly")
     void aLeaderWithoutSpaceForItsOwnLogStepsDown() throws Exception {
         assumeThat(new ProcessBuilder("sh", "-c", "unshare -rm true").start().waitFor())
                 .withFailMessage("user namespaces are not allowed")

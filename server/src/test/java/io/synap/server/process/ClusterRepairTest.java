@@ -49,9 +49,19 @@ class ClusterRepairTest {
         members.write("b", "1");
     }
 
+    @Test
+    void aDamagedLogIsRepairedFromTheOthers() throws IOException {
+        assertRepaired("log-", 3_000);
+    }
+
     @ParameterizedTest
-    @CsvSource({"log-, 3000", "log_, 20", "MANIFEST, 30"})
-    void damageIsRepairedFromTheOthers(String file, int at) throws IOException {
+    @CsvSource({"log_, 20", "MANIFEST, 30"})
+    @Tag("nightly")
+    void otherDamageIsRepairedFromTheOthers(String file, int at) throws IOException {
+        assertRepaired(file, at);
+    }
+
+    private void assertRepaired(String file, int at) throws IOException {
         members.damage(AWAY, file, at);
 
         members.start(AWAY);
@@ -62,6 +72,7 @@ class ClusterRepairTest {
 
     /** It looks like a torn write, but the Raft log is replayed only after the applied index. */
     @Test
+    @Tag("nightly")
     void aLogThatEndsBeforeTheAppliedIndexIsRepaired() throws IOException {
         try (RandomAccessFile log = new RandomAccessFile(members.file(AWAY, "log-", 3_000), "rw")) {
             log.setLength(3_000);
@@ -85,6 +96,7 @@ class ClusterRepairTest {
     }
 
     @Test
+    @Tag("nightly")
     void aDamagedLeaderThatRestartsAtOnceWaitsForTheElection() throws IOException {
         members.start(AWAY);
         int leader = members.write("a", "x".repeat(5_000));
@@ -99,6 +111,7 @@ class ClusterRepairTest {
 
     /** The member replays the Raft log after a torn write, and copies the data after damage to a synced record. */
     @Test
+    @Tag("nightly")
     void aKilledLeaderWithADamagedLogLosesNoWrite() throws IOException {
         members.start(AWAY);
         int leader = members.write("b", "1");

@@ -239,8 +239,9 @@ class ClusterTest {
     void aSlowClientGetsAllThatTheLeaderHasSentBeforeItClosed() throws IOException {
         String value = "x".repeat(200_000);
         int leader = members.write("a", value);
-        // The periodic check of buffers must meet unread output.
-        for (int round = 0; round < 10; round++) {
+        // The check of buffers, once a second, must meet unread output.
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(4);
+        do {
             try (Socket socket = send(follower(leader).respPort(), "GET a\r\n".repeat(40) + "QUIT\r\n")) {
                 int expected = ("$200000\r\n" + value + "\r\n").length() * 40 + "+OK\r\n".length();
                 int bytes = 0;
@@ -250,7 +251,7 @@ class ClusterTest {
                 }
                 assertThat(bytes).isEqualTo(expected);
             }
-        }
+        } while (System.nanoTime() - end < 0);
     }
 
     @Test

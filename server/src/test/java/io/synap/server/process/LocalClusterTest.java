@@ -76,6 +76,7 @@ class LocalClusterTest {
     }
 
     @Test
+    @Tag("nightly")
     void clusterKeepsItsDataRestartsMembersAndLeavesNoneBehind() throws Exception {
         // The second start continues, on a grid, with a folder that was made without one.
         Process first = start(0, "cluster", "local", "--data=" + folder, "--set=grid.enabled=false");

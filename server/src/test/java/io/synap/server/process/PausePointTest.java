@@ -59,6 +59,10 @@ class PausePointTest {
                     .filter(this::isCausedBy);
         }
 
+        PauseSchedule firstSchedule() {
+            return schedules().findFirst().orElseThrow();
+        }
+
         private boolean isCausedBy(PauseSchedule it) {
             boolean lateAppend = it.point() == PausePoint.APPEND && it.rivalLags();
             return switch (this) {
@@ -74,34 +78,38 @@ class PausePointTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
-    /** Without -Dsynap.seeds, the schedules of the known faults. */
-    private static List<PauseSchedule> schedules() {
-        if (Long.getLong("synap.seeds") == null) {
-            return Stream.concat(
-                            Stream.of(Fault.values())
-                                    .map(each -> each.schedules().findFirst().orElseThrow()),
-                            Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
-                    .toList();
-        }
+    /** Without -Dsynap.seeds, the schedule of the known fault that loses a write. */
+    @Test
+    void aThreadThatIsHeldThroughAnElectionLosesNothing() throws Exception {
+        Long seeds = Long.getLong("synap.seeds");
         long first = Long.getLong("synap.seed", 0);
-        return LongStream.range(first, first + Long.getLong("synap.seeds", 1))
-                .mapToObj(PauseSchedule::of)
-                .toList();
+        run(
+                seeds == null
+                        ? List.of(Fault.CONFIRM_AFTER_VOTE.firstSchedule())
+                        : LongStream.range(first, first + seeds)
+                                .mapToObj(PauseSchedule::of)
+                                .toList());
     }
 
     @Test
-    void aThreadThatIsHeldThroughAnElectionLosesNothing() throws Exception {
+    @Tag("nightly")
+    void theSchedulesOfTheKnownFaultsLoseNothing() throws Exception {
+        run(Stream.concat(
+                        Stream.of(Fault.values()).map(Fault::firstSchedule),
+                        Stream.of(PauseSchedule.of(JOINER_LOSES_LEADER)))
+                .toList());
+    }
+
+    private void run(List<PauseSchedule> schedules) throws Exception {
         PausePointController pauses = PausePointController.install(folder);
         try (ClusterProcesses members = start(folder)) {
             run(
                     members,
                     pauses,
-                    schedules().stream()
-                            .filter(each -> !each.point().migrates())
-                            .toList());
+                    schedules.stream().filter(each -> !each.point().migrates()).toList());
             // These come last, because a second group takes CPU from all other runs.
             List<PauseSchedule> migrations =
-                    schedules().stream().filter(each -> each.point().migrates()).toList();
+                    schedules.stream().filter(each -> each.point().migrates()).toList();
             if (!migrations.isEmpty()) {
                 String other = "n1@127.0.0.1:" + TestPorts.free();
                 try (ServerProcess _ = ServerProcess.start(

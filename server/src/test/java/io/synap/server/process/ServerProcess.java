@@ -21,6 +21,15 @@ public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready .*http=\\S+:(\\d+).*resp=\\S+:(\\d+).*");
     private static final long START_SECONDS_MAX = 120;
 
+    /** They save collections and page faults at the start. Single servers lack them, because tests measure their resident memory. */
+    private static final List<String> MEMBER_OPTIONS = List.of(
+            "-Xms128m",
+            "-XX:MetaspaceSize=96m",
+            "-XX:ReservedCodeCacheSize=240m",
+            "-XX:+IgnoreUnrecognizedVMOptions",
+            "-XX:+UseTransparentHugePages",
+            "-Xlog:pagesize=off");
+
     private final Process process;
     private final Path log;
     private final int httpPort;
@@ -118,6 +127,9 @@ public final class ServerProcess implements AutoCloseable {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(classes);
         command.addAll(JavaAgents.options(data));
+        if (List.of(settings).contains("cluster.enabled=true")) {
+            command.addAll(MEMBER_OPTIONS);
+        }
         command.addAll(List.of(
                 "-Xmx128m",
                 "-XX:+UseSerialGC",

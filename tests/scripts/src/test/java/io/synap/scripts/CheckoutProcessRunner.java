@@ -104,8 +104,10 @@ public record CheckoutProcessRunner(Path folder) {
         builder.environment().put("NO_COLOR", "1");
         builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        // The servers of these tests end before the optimizing compiler pays.
-        builder.environment().put("SYNAP_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().put("SYNAP_AOT", "off");
+        if (!environment.containsKey("SYNAP_JAVA_OPTS")) {
+            builder.environment().put("SYNAP_JAVA_OPTS", ServerJvmOptions.get());
+        }
         builder.environment().putAll(environment);
         Process process = builder.start();
         process.getOutputStream().close();

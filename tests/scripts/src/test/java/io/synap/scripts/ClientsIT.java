@@ -17,7 +17,9 @@ final class ClientsIT {
         CheckoutProcessRunner.require("python3");
         CheckoutProcessRunner.withNode("clients/typescript");
 
-        assertThat(CheckoutProcessRunner.in("clients/conformance").run("./run", "--from", "packages"))
+        // The nightly part packages adds the second API of the Java and Python clients.
+        assertThat(CheckoutProcessRunner.in("clients/conformance")
+                        .run("./run", "--from", "packages", "java", "typescript", "python"))
                 .containsPattern("[1-9]\\d* passed, 0 failed");
     }
 

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -22,6 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class CodeBlockSyntaxTest {
     private static final List<MarkdownPage> PAGES = MarkdownPage.all();
     private static final String WRONG = "wrong.md:1";
+
+    /** These tests need no archive of the server's classes. */
+    private static final Map<String, String> WITHOUT_SERVER = Map.of("SYNAP_JAVA_OPTS", "");
 
     @TempDir
     private Path folder;
@@ -80,7 +84,7 @@ final class CodeBlockSyntaxTest {
     @Test
     void shellParses() throws IOException {
         write(blocksAnd("", "$ echo (a)\na"), MarkdownCodeBlock::shell);
-        assertThat(new BashRunner(folder)
+        assertThat(new BashRunner(folder, WITHOUT_SERVER)
                         .run("for file in *; do bash -n \"$file\" 2>/dev/null || echo \"$file\"; done")
                         .printed()
                         .lines())
@@ -92,13 +96,14 @@ final class CodeBlockSyntaxTest {
     void pythonParses() throws IOException {
         CheckoutProcessRunner.require("python3");
         write(blocksAnd("python", "print(1"), block -> block.is("python") ? block.text() : "");
-        assertThat(new BashRunner(folder).run("""
+        assertThat(new BashRunner(folder, WITHOUT_SERVER).run("""
             python3 -c '
             import ast, pathlib
             for file in pathlib.Path().iterdir():
                 try: ast.parse(file.read_bytes())
                 except SyntaxError: print(file)'
-            """).printed().lines()).containsExactly(WRONG);
+            """).printed().lines())
+                .containsExactly(WRONG);
     }
 
     private void write(List<MarkdownCodeBlock> blocks, Function<MarkdownCodeBlock, String> code) throws IOException {

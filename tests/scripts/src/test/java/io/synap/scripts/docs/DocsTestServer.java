@@ -63,15 +63,9 @@ record DocsTestServer(Process process, int httpPort, int respPort) implements Au
         return folder;
     }
 
-    /** The environment in which {@code ./synap} uses this server. Maven leaves the start-up caches of an earlier build outdated. */
+    /** The environment in which {@code ./synap} uses this server. */
     Map<String, String> environment() {
-        return Map.of(
-                "SYNAP_SERVER",
-                "127.0.0.1:" + httpPort,
-                "SYNAP_HTTP_PORT",
-                Integer.toString(httpPort),
-                "SYNAP_AOT",
-                "off");
+        return Map.of("SYNAP_SERVER", "127.0.0.1:" + httpPort, "SYNAP_HTTP_PORT", Integer.toString(httpPort));
     }
 
     /** The ports that pages name, and those of this server. */

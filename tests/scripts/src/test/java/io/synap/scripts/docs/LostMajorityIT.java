@@ -53,15 +53,7 @@ final class LostMajorityIT {
                 """.formatted(
                             name, name.equals("n1") ? http : 0, respPorts.get(name), nodes));
         }
-        shell = new BashRunner(
-                folder,
-                Map.of(
-                        "SYNAP_SERVER",
-                        "127.0.0.1:" + http,
-                        "SYNAP_AOT",
-                        "off",
-                        "SYNAP_JAVA_OPTS",
-                        "-XX:TieredStopAtLevel=1"));
+        shell = new BashRunner(folder, Map.of("SYNAP_SERVER", "127.0.0.1:" + http));
         terminal = new ShellTranscriptChecker(
                 shell, Map.of(15500, http, 6380, Objects.requireNonNull(respPorts.get("n1"))));
     }
