@@ -53,9 +53,10 @@ final class ClassDataArchive {
 
     /** Most of these servers are members, which also load Ratis and gRPC. */
     private static void leadCluster(List<String> options, Path data) {
-        String nodes = "cluster.nodes=[n0@127.0.0.1:" + TestPorts.free() + "]";
+        String nodes = "cluster.nodes=[n1@127.0.0.1:" + TestPorts.free() + "]";
         try (ServerProcess member = ServerProcess.start(List.of(), options, data, "cluster.enabled=true", nodes)) {
-            Eventually.untilAskingRarely(() -> member.log().contains("this server leads the cluster"));
+            // The first commit of a leader raises the feature level.
+            Eventually.untilAskingRarely(() -> Files.exists(data.resolve("FEATURE_LEVEL")));
             member.stop();
         }
     }

@@ -44,7 +44,7 @@ final class ServerJvmOptions {
         return SHORT_LIVED + " -XX:SharedArchiveFile=" + ARCHIVE;
     }
 
-    /** A JVM writes the archive at its end. The leader of a cluster has loaded the most classes. */
+    /** A JVM writes the archive at its end. A leader that has committed its feature level has loaded the most classes. */
     private static void createArchive() throws IOException {
         Path folder = Files.createTempDirectory(FOLDER, "archive");
         Path log = folder.resolve("server.log");
@@ -62,7 +62,7 @@ final class ServerJvmOptions {
                         "--set=cluster.nodes=[n1@127.0.0.1:" + freePort() + "]");
         try {
             await().atMost(TIME_MAX)
-                    .until(() -> !server.isAlive() || Files.readString(log).contains("this server leads the cluster"));
+                    .until(() -> !server.isAlive() || Files.exists(folder.resolve("data/FEATURE_LEVEL")));
             server.destroy();
             await().atMost(TIME_MAX).until(() -> !server.isAlive());
         } finally {
