@@ -74,6 +74,6 @@ make_debian_package() {
     chmod 755 "$root"/DEBIAN/p*
     # Lower levels of xz are quicker, but the package must stay below 77 MB, also with the start-up caches.
     local level=4
-    [[ ${SYNAP_AOT:-on} != off ]] || level=0
+    [[ ${SYNAP_AOT:-on} != off ]] || level=1
     dpkg-deb -Zxz "-z$level" --root-owner-group --build "$root" "$packages" >/dev/null
 }
