@@ -88,7 +88,8 @@ public final class MemberFullSync implements AutoCloseable {
 
     private void run() {
         MemberStatus wanted = null;
-        long checked = System.nanoTime();
+        // The first check is due at once: it fetches the token that the source can require.
+        long checked = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
         try (leader) {
             leader.start();
             while (awaitPoll()) {
