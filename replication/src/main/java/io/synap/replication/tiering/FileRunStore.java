@@ -266,6 +266,11 @@ public final class FileRunStore implements RunStore, AutoCloseable {
         return table.test(run, StoredRun::isStored);
     }
 
+    /** Whether the run has no file, and is not waiting to get one. */
+    public boolean isMissing(RunId run) {
+        return !table.test(run, each -> each.fileBytes > 0 || each.unwritten);
+    }
+
     /** Reads the file of a referenced run, so that {@link #isStored} is current. It blocks. */
     public void verify(RunId run) {
         files.scan(run);

@@ -88,9 +88,9 @@ public final class NodeHistory {
         isLost = check;
     }
 
-    /** Whether a run has no file here, and no other server can supply one. */
+    /** Whether a run is neither in a file nor in memory here, and no other server can supply it. */
     public boolean isLost(RunId run) {
-        return Objects.requireNonNull(store).fileBytes(run) == 0 && isLost.test(run);
+        return Objects.requireNonNull(store).isMissing(run) && isLost.test(run);
     }
 
     /** Whether the disk of this server is below its reserve. */

@@ -217,6 +217,20 @@ class HistoryMigrationTest {
 
     @Test
     @Tag("nightly")
+    void shardStaysWhileOneOfItsFilesCannotBeWritten() throws IOException {
+        Path obstacle = Files.createFile(folder.resolve("group1/history"));
+        seal(ROOM);
+
+        assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
+        assertReads(1, ROOM, 0);
+
+        Files.delete(obstacle);
+        groups.move(ROOM, 2);
+        assertReads(2, ROOM, 0);
+    }
+
+    @Test
+    @Tag("nightly")
     void rebalanceShowsAndMovesTheFiles() {
         createWithFiles(ROOM, 2);
         long diskBytes = probe(1).store().stats().diskBytes();
@@ -274,8 +288,13 @@ class HistoryMigrationTest {
         }
     }
 
-    /** Appends events in group 1, and waits until they are sealed together. */
     private void sealFile(String room) {
+        seal(room);
+        Eventually.until(() -> probe(1).store().unwrittenBytes() == 0);
+    }
+
+    /** Appends events in group 1, and waits until they are sealed together. */
+    private void seal(String room) {
         assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1000000000"))
                 .isIn("OK", "CREATED", "EXISTS");
         int first = appended.merge(room, RUN_EVENTS, Integer::sum) - RUN_EVENTS;
@@ -285,8 +304,7 @@ class HistoryMigrationTest {
         }
         int before = groups.node(1).engine().runs().size();
         assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
-        Eventually.until(() -> groups.node(1).engine().runs().size() > before
-                && probe(1).store().unwrittenBytes() == 0);
+        Eventually.until(() -> groups.node(1).engine().runs().size() > before);
     }
 
     private JsonNode receive(int group) {
