@@ -5,6 +5,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.memory.PagePool;
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.StateMachine;
@@ -23,6 +24,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
     private final long imageSavedBytesMax;
     private final Shard absent;
+    private final int valueBytesMax;
 
     /** All shards and databases have this seed. */
     final long hashSeed;
@@ -33,6 +35,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
 
     StorageEngine(EngineOptions options, long imageSavedBytesMax) {
         this.hashSeed = options.hashSeed();
+        this.valueBytesMax = options.valueBytesMax();
         this.imageSavedBytesMax = imageSavedBytesMax;
         for (int i = 0; i < shards.length; i++) {
             shards[i] = new Shard(i, options, pool);
@@ -48,6 +51,15 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     /** A shard by its index, 0 to 63. */
     public Shard shard(int index) {
         return shards[index];
+    }
+
+    /** Whether an operation, whose shard is locked, would be rejected for the size of a value that it contains. */
+    public boolean exceedsValueLimit(long operation) {
+        if (EncodedOperation.valueLength(operation) <= valueBytesMax) {
+            return false;
+        }
+        int index = HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return shards[index].writer.exceeds(operation, valueBytesMax);
     }
 
     /** While a shard is fenced, it is not served on this node, whatever its placement is. Takes its lock. */

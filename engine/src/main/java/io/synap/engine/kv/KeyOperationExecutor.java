@@ -104,6 +104,15 @@ public final class KeyOperationExecutor {
         return length > limit ? 0 : KeyValueEntry.bytes(keyLength, deadline, (int) length) - replaced;
     }
 
+    /** Whether a SET, or an item for a collection, is longer than the limit. */
+    public boolean exceeds(long op, int limit) {
+        return switch (EncodedOperation.type(op)) {
+            case OperationType.SET -> EncodedOperation.valueLength(op) > limit;
+            case OperationType.COLLECTION -> keys.collections().exceeds(op, limit);
+            default -> false;
+        };
+    }
+
     private void begin(long op, long sequence, long time, int limit) {
         operation = op;
         flags = EncodedOperation.flags(op);

@@ -44,6 +44,7 @@ public final class ShardBatchWriter {
             if (batch.violates(condition, access::existsLocked)) {
                 return false;
             }
+            ensureValuesFit(batch);
             access.rooms().removeConflictingRooms(batch);
             applyAll(batch, access.transaction().depth == 1);
             return true;
@@ -64,8 +65,18 @@ public final class ShardBatchWriter {
         stamp(batch);
         admission.admitOnDisk(batch);
         access.transaction().locks.takeMore(batch.shards());
+        ensureValuesFit(batch);
         access.rooms().removeConflictingRooms(batch);
         applyAll(batch, false);
+    }
+
+    /** The engine would reject one operation and apply the others, such as the removal of a renamed key. */
+    private void ensureValuesFit(OperationBatch batch) {
+        for (int i = 0; i < batch.count(); i++) {
+            if (node.engine().exceedsValueLimit(batch.operation(i))) {
+                throw new SynapException(ErrorCode.VALUE_TOO_LARGE);
+            }
+        }
     }
 
     void applyAll(OperationBatch batch, boolean stays) {

@@ -1,0 +1,54 @@
+package io.synap.server.data.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.synap.server.extension.LogServerFixture;
+import io.synap.server.process.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A command of several operations changes nothing if one of its values exceeds {@code limits.value_bytes_max}. */
+final class ValueLimitTest {
+    private static final String LARGE = "x".repeat(2000);
+
+    @TempDir
+    Path data;
+
+    private LogServerFixture start(String limit) {
+        return LogServerFixture.start(
+                "persistence.enabled=true",
+                "persistence.dir=" + data,
+                "resp.enabled=true",
+                "resp.port=0",
+                "limits.value_bytes_max=" + limit);
+    }
+
+    @Test
+    void valuesAboveALoweredLimitAreRefusedAndNotLost() throws IOException {
+        try (LogServerFixture server = start("auto");
+                RespClient redis = new RespClient(server.server().respPort())) {
+            assertThat(redis.call("MSET", "renamed", LARGE, "moved", LARGE, "copied", LARGE))
+                    .isEqualTo("OK");
+            assertThat(redis.call("RPUSH", "list", "small", LARGE)).isEqualTo(2L);
+        }
+        try (LogServerFixture server = start("1kb");
+                RespClient redis = new RespClient(server.server().respPort())) {
+            SoftAssertions softly = new SoftAssertions();
+            for (String command : List.of("RENAME renamed a", "MOVE moved 1", "COPY copied b", "MOVE list 1")) {
+                String[] words = command.split(" ", -1);
+                softly.assertThat(String.valueOf(redis.call(words))).as(command).contains("limits.value_bytes_max");
+                softly.assertThat(redis.call("EXISTS", words[1])).as(command).isEqualTo(1L);
+            }
+            String both = """
+                {"command": "kv.mset", "payload": {"pairs": {"first": "small", "second": "%s"}}}\
+                """.formatted(LARGE);
+            softly.assertThat(server.post("/api/v1/command", both).text()).contains("VALUE_TOO_LARGE");
+            softly.assertThat(redis.call("EXISTS", "first", "second")).isEqualTo(0L);
+            softly.assertAll();
+        }
+    }
+}
