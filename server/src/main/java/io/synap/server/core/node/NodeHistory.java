@@ -245,18 +245,18 @@ public final class NodeHistory {
         }
         if (isDiskFull) {
             String member = fullMember;
-            throw LimitHitCounter.DISK.refuses(new SynapException(
+            throw access.transaction.refusesWrites(LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,
                     "the disk" + (member.isEmpty() ? "" : " of the member " + member)
                             + " is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms"
-                            + " with history, or free space"));
+                            + " with history, or free space")));
         }
         // Clients repeat a command after this error.
         if (isStalled && !access.hasChanged()) {
-            throw new SynapException(
+            throw access.transaction.refusesWrites(new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
                     "the disk has not written sealed events within persistence.history.read_timeout_millis; retry"
-                            + " later");
+                            + " later"));
         }
         // A script would wait with its shard locked, in which nothing is sealed.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
@@ -282,7 +282,7 @@ public final class NodeHistory {
         while (freed < bytes) {
             CompletableFuture<Void> next = progress.get();
             if (!canSeal()) {
-                if (mayWait && !access.hasChanged() && !access.transaction.hasWritten()) {
+                if (mayWait && !access.hasChanged() && access.transaction.isRepeatable()) {
                     throw busy(next);
                 }
                 break;

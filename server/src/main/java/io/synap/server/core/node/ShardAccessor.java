@@ -103,6 +103,7 @@ public final class ShardAccessor {
         this.log = node.log();
         this.space = new WalSpaceGuard(log);
         this.admission = admission;
+        admission.transaction = transaction;
         this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
         this.session = new IdempotentWriteStamper(node);
@@ -582,7 +583,7 @@ public final class ShardAccessor {
         }
     }
 
-    /** @throws SynapException LIMIT_REACHED if the transaction has written so much that no further command may write */
+    /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of the first one */
     public void ensureTransactionCapacity() {
         transaction.ensureCapacity(transactionLimit());
     }
@@ -619,6 +620,7 @@ public final class ShardAccessor {
     private void use(ShardTransaction next) {
         notifications.endBatch();
         transaction = next;
+        admission.transaction = next;
         notifications = next.notifications;
     }
 
@@ -887,6 +889,9 @@ public final class ShardAccessor {
     OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean stays) {
         notifications.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
+            if (!transaction.hasWritten()) {
+                transaction.hadDiskSpace = admission.hasDiskSpace();
+            }
             transaction.add(shard, operation, stays || log == null);
             node.keyChanges().applied(shard.index(), operation);
         } else if (outcome.deduplicated()) {

@@ -13,6 +13,7 @@ import io.synap.server.core.notify.KeyspaceNotificationRecorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The locks and the log record of the operations between {@link ShardAccessor#begin} and {@link ShardAccessor#commit}.
@@ -56,6 +57,15 @@ public final class ShardTransaction {
     /** Whether it has been paused, after which its command cannot be repeated. */
     boolean wasPaused;
 
+    /** Whether the disk had space at its first write. Then a disk that becomes full does not stop it halfway. */
+    boolean hadDiskSpace;
+
+    /** See {@link #markContinuesAfterErrors}. */
+    private boolean continuesAfterErrors;
+
+    /** See {@link #refusesWrites}. */
+    private @Nullable SynapException refusal;
+
     private boolean hasOtherEffects;
     // See borrow.
     private long borrowedStart;
@@ -71,8 +81,11 @@ public final class ShardTransaction {
         notifications = new KeyspaceNotificationRecorder(node.notifications());
     }
 
-    /** @throws SynapException LIMIT_REACHED if no further command may write */
+    /** @throws SynapException LIMIT_REACHED, or the error of {@link #refusesWrites}, if no further command may write */
     void ensureCapacity(TransactionSizeLimit limit) {
+        if (refusal != null) {
+            throw refusal;
+        }
         limit.check(
                 record.bytes() + (long) OPERATION_BYTES * record.count(), "the writes of the transaction or script");
     }
@@ -148,6 +161,24 @@ public final class ShardTransaction {
         isAdmitted = true;
     }
 
+    /** Notes that its later commands are executed although one has failed, as in EXEC. */
+    public void markContinuesAfterErrors() {
+        continuesAfterErrors = true;
+    }
+
+    /** Returns the error for a first write. Later writes get it too, because they may remove what that one should have stored. */
+    SynapException refusesWrites(SynapException error) {
+        if (continuesAfterErrors) {
+            refusal = error;
+        }
+        return error;
+    }
+
+    /** Whether a {@link ShardBusyException} repeats it from its start, and nothing is done twice. */
+    boolean isRepeatable() {
+        return !hasEffects() && !wasPaused && !continuesAfterErrors;
+    }
+
     /** Notes an effect outside the shards, for example on a connection. */
     public void markEffect() {
         hasOtherEffects = true;
@@ -175,6 +206,9 @@ public final class ShardTransaction {
         overcommit = 0;
         isAdmitted = false;
         wasPaused = false;
+        hadDiskSpace = false;
+        continuesAfterErrors = false;
+        refusal = null;
         borrowedEnd = 0;
         hasOtherEffects = false;
         next = kept.address();

@@ -64,6 +64,10 @@ final class WriteAdmissionControl {
     /** The bytes overcommitted since {@link #evictOvercommitted}. */
     private long overcommittedBytes;
 
+    /** The current transaction of its accessor. */
+    @Nullable
+    ShardTransaction transaction;
+
     WriteAdmissionControl(DataNode node, KeyEvictor eviction) {
         this.log = node.log();
         this.node = node;
@@ -94,7 +98,11 @@ final class WriteAdmissionControl {
     }
 
     private LogCapacity logCapacity() {
-        return log == null ? LogCapacity.ENOUGH : log.capacity();
+        return log == null || (transaction != null && transaction.hadDiskSpace) ? LogCapacity.ENOUGH : log.capacity();
+    }
+
+    boolean hasDiskSpace() {
+        return logCapacity() == LogCapacity.ENOUGH;
     }
 
     /**
@@ -265,9 +273,7 @@ final class WriteAdmissionControl {
         boolean hasSealed = true;
         while (hasSealed && !fits(need, ofKeys)) {
             long missing = need - (ofKeys ? free : Math.min(free, familiesFree));
-            // An admitted transaction cannot be repeated: this command would fail, and its others would run.
-            boolean mayWait = need > 0 && missing > overdraft && !access.transaction.isAdmitted;
-            hasSealed = node.history().freeMemory(missing, mayWait, access);
+            hasSealed = node.history().freeMemory(missing, need > 0 && missing > overdraft, access);
             refreshUnlessDiskFull();
         }
     }

@@ -189,6 +189,7 @@ public final class MultiExecTransaction {
             if (growth > 0 || admitsScript) {
                 access.transaction().markAdmitted();
             }
+            access.transaction().markContinuesAfterErrors();
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {

@@ -9,6 +9,7 @@ import io.synap.client.room.RoomSettings;
 import io.synap.replication.tiering.RunStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.NodeHistory;
+import io.synap.server.process.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -158,6 +159,43 @@ class HistoryLimitsTest {
     }
 
     @Test
+    @Tag("nightly")
+    void scriptThatHasPublishedIsNotRepeatedWhileTheWriterOfFilesHangs() throws Exception {
+        try (HistoryServer server =
+                        new HistoryServer(data, "memory.max=16mb", "persistence.history.read_timeout_millis=600000");
+                RespClient subscriber = new RespClient(server.http.server().respPort());
+                RespClient scripts = new RespClient(server.http.server().respPort())) {
+            server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            subscriber.call("SUBSCRIBE", "news");
+            NodeHistory history = server.node().history();
+            CompletableFuture<Void> disk = new CompletableFuture<>();
+            server.store().onWritten(disk::join);
+            FutureTask<Boolean> appends = new FutureTask<>(() -> {
+                while (!disk.isDone()) {
+                    server.redis.call("XADD", "r", "*", "v", value(0));
+                }
+                return true;
+            });
+            Thread.ofPlatform().start(appends);
+
+            try {
+                Eventually.until(() -> !history.canSeal() && history.waits() > 1);
+                scripts.send(
+                        "EVAL", "redis.call('PUBLISH', 'news', 'once') " + SCRIPT, "1", "r", "*", value(0).repeat(32));
+                scripts.flush();
+                assertThat(subscriber.receive()).asString().contains("once");
+            } finally {
+                disk.complete(null);
+            }
+
+            assertThat(scripts.receive()).isInstanceOf(String.class);
+            scripts.call("PUBLISH", "news", "end");
+            assertThat(subscriber.receive()).asString().contains("end");
+            assertThat(appends.get()).isTrue();
+        }
+    }
+
+    @Test
     @Timeout(30)
     void writesStopWaitingForADiskThatHangs() throws IOException {
         try (HistoryServer server = new HistoryServer(
@@ -206,6 +244,7 @@ class HistoryLimitsTest {
             assertThat(server.http.get("/metrics").text()).contains("synap_history_disk_full 1");
             server.append("plain", 0, 2);
             assertThat(server.redis.call("SET", "key", "value")).isEqualTo("OK");
+            assertTransactionsRemoveNothingAfterARefusedAppend(server);
             assertThat(server.redis.call("XTRIM", "r", "MINID", "10-1")).isEqualTo(10L);
 
             server.store().change(RunStoreOptions.defaults());
@@ -213,6 +252,19 @@ class HistoryLimitsTest {
             server.append("r", EVENTS_PER_MB, 2 * EVENTS_PER_MB);
             server.assertHas("r", 10, 2 * EVENTS_PER_MB);
         }
+    }
+
+    private static void assertTransactionsRemoveNothingAfterARefusedAppend(HistoryServer server) throws IOException {
+        server.redis.call("RPUSH", "pending", "one", "two");
+        server.redis.call("MULTI");
+        server.redis.call("XADD", "r", "*", "job", "one");
+        server.redis.call("LPOP", "pending");
+        assertThat(server.redis.call("EXEC")).asString().contains("disk_reserve_bytes");
+        assertThat(server.http.post("/api/v1/transactions", """
+            {"commands": [{"command": "stream.publish", "payload": {"room": "r", "event": "job", "data": "two"}},
+                          {"command": "list.lpop", "payload": {"key": "pending"}}]}\
+            """).text()).contains("disk_reserve_bytes");
+        assertThat(server.redis.call("LLEN", "pending")).isEqualTo(2L);
     }
 
     @Test

@@ -12,12 +12,14 @@ import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.log.WriteAheadLog;
 import io.synap.replication.snapshot.SnapshotOptions;
+import io.synap.server.Eventually;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -75,6 +77,24 @@ final class TransactionDiskFullTest {
                 .isEqualTo(":1\r\n");
         assertThat(client.call("EVAL", "#!lua flags=allow-oom\nreturn redis.call('DEL', 'pending')", "0"))
                 .isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void longScriptStoresWhatItHasRemovedBeforeTheDiskBecameFull() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.send(RawRespConnection.encode(List.of("EVAL", """
+            local job = redis.call('LPOP', 'pending')
+            while redis.call('PUBSUB', 'NUMSUB', 'go')[2] == 0 do end
+            return redis.call('RPUSH', 'active', job)\
+            """, "0")));
+        Eventually.until(server.node().longScriptLocks()::isAnyHeld);
+        capacity = LogCapacity.REMOVALS_ONLY;
+
+        try (RawRespConnection other = new RawRespConnection(server.port())) {
+            other.call("SUBSCRIBE", "go");
+            assertThat(client.reply()).isEqualTo(":1\r\n");
+        }
+        assertThat(client.call("RPUSH", "active", "further")).startsWith("-MISCONF");
     }
 
     @Test

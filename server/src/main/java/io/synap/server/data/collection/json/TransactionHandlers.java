@@ -270,6 +270,7 @@ final class TransactionHandlers {
             out.beginObject().name("success").flag(unchanged);
             if (unchanged) {
                 admit(planned);
+                access.transaction().markContinuesAfterErrors();
                 out.name("results").beginArray();
                 Set<Bytes> unread = new HashSet<>();
                 planned.forEach(each -> execute(call, each, out, unread));
