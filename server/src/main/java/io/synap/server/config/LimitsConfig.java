@@ -6,10 +6,11 @@ import java.util.OptionalLong;
 @ConfigSection("Request and storage limits. A request above a limit is refused with an error that names " + "it.")
 public record LimitsConfig(
         @Setting(
+                name = "value_bytes_max",
                 value = "auto",
                 range = "1kb..64mb",
                 about = "Maximum size of a value; auto is 32mb, or 16mb if memory.max is below 64mb at the start.")
-        OptionalLong valueBytesMax,
+        OptionalLong valueBytesMaxOrAuto,
 
         @Setting(
                 value = "0",
@@ -69,13 +70,18 @@ public record LimitsConfig(
                 about = "Maximum number of members of an exclusive consumer group.")
         int groupMembersMax) {
 
-    /** The least that {@code auto} gives to {@link #valueBytesMax}. */
-    static final long SMALL_VALUE_BYTES = 16L << 20;
+    private static final long SMALL_VALUE_BYTES = 16L << 20;
 
     private static final long USUAL_VALUE_BYTES = 32L << 20;
 
+    /** The size of a value that is accepted with any {@code memory.max}; see {@link SynapConfig#valueBytesMax}. */
+    public long valueBytesMax() {
+        return valueBytesMaxOrAuto.orElse(SMALL_VALUE_BYTES);
+    }
+
     /** With little memory, one value of the usual maximum would evict nearly all keys. */
     long valueBytesMaxFor(long memoryBytesMax) {
-        return valueBytesMax.orElse(memoryBytesMax < 2 * USUAL_VALUE_BYTES ? SMALL_VALUE_BYTES : USUAL_VALUE_BYTES);
+        return valueBytesMaxOrAuto.orElse(
+                memoryBytesMax < 2 * USUAL_VALUE_BYTES ? SMALL_VALUE_BYTES : USUAL_VALUE_BYTES);
     }
 }

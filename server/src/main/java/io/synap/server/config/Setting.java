@@ -15,6 +15,9 @@ import java.lang.annotation.Target;
     /** The default, as written in the file. */
     String value();
 
+    /** The setting's name, if it is not that of the component. */
+    String name() default "";
+
     /** The minimum and maximum number or size, as {@code minimum..maximum}. */
     String range() default "";
 

@@ -122,9 +122,8 @@ final class SettingCatalogue {
 
     private void collect(Class<?> type, String prefix) {
         RecordComponent[] components = type.getRecordComponents();
-        List<String> paths = Stream.of(components)
-                .map(each -> prefix + snakeCase(each.getName()))
-                .toList();
+        List<String> paths =
+                Stream.of(components).map(each -> prefix + name(each)).toList();
         records.put(
                 prefix,
                 new Parts(
@@ -142,6 +141,11 @@ final class SettingCatalogue {
                 settings.put(path, definition(path, component));
             }
         }
+    }
+
+    private static String name(RecordComponent component) {
+        Setting setting = component.getAnnotation(Setting.class);
+        return setting == null || setting.name().isEmpty() ? snakeCase(component.getName()) : setting.name();
     }
 
     private static Constructor<?> constructor(Class<?> type, RecordComponent[] components) {

@@ -116,7 +116,7 @@ record SettingConflict(List<String> paths, String message) {
         PersistenceConfig log = config.persistence();
         LimitsConfig limits = config.limits();
         // A query buffer that holds only the smaller default is accepted, and then limits values.
-        long value = limits.valueBytesMax().orElse(LimitsConfig.SMALL_VALUE_BYTES);
+        long value = limits.valueBytesMax();
         long command = value + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
         atLeast(
                 conflicts,

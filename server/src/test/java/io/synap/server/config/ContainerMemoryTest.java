@@ -54,4 +54,11 @@ class ContainerMemoryTest {
         assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueBytesMax())
                 .isEqualTo(megabytes << 20);
     }
+
+    @Test
+    void embeddingProgramReadsTheLimitOfValuesAsANumber() {
+        long bytes = SynapConfig.defaults().limits().valueBytesMax();
+
+        assertThat(bytes).isEqualTo(16 << 20);
+    }
 }
