@@ -166,6 +166,8 @@ class HistoryLimitsTest {
                 RespClient subscriber = new RespClient(server.http.server().respPort());
                 RespClient scripts = new RespClient(server.http.server().respPort())) {
             server.rooms().create("r", RoomSettings.unchanged(), 1L << 30);
+            // The first script of a process is slow, and yields.
+            scripts.call("EVAL", "redis.call('PUBLISH', 'news', 'first') " + SCRIPT, "1", "r", "*", "v");
             subscriber.call("SUBSCRIBE", "news");
             NodeHistory history = server.node().history();
             CompletableFuture<Void> disk = new CompletableFuture<>();
