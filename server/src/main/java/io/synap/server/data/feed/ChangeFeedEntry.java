@@ -82,14 +82,14 @@ public record ChangeFeedEntry(
     private static int weight(Detail detail) {
         return switch (detail) {
             case Detail.Value value -> value.bytes().length();
-            case Detail.RenamedFrom renamed -> weight(renamed.value());
+            case Detail.RenamedFrom renamed -> renamed.source().length() + weight(renamed.value());
             case Detail.None ignored -> 0;
             case Detail.Collection ignored -> 0;
             case Detail.LongValue ignored -> 0;
             case Detail.Superseded ignored -> 0;
-            case Detail.RenamedTo ignored -> 0;
+            case Detail.RenamedTo renamed -> renamed.target().length();
             case Detail.Count ignored -> 0;
-            case Detail.InGroup ignored -> 0;
+            case Detail.InGroup in -> in.group().length();
         };
     }
 }
