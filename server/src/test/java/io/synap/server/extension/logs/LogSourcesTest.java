@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -210,6 +211,22 @@ class LogSourcesTest {
         send(port, "<13>again\n".getBytes(UTF_8));
 
         awaitBodies("<13>one", "<13>unfinished", "<13>again");
+    }
+
+    @Test
+    void gelfOverTcpIsNotDecompressed() throws IOException {
+        int port = listen("gelf");
+        ByteArrayOutputStream zipped = new ByteArrayOutputStream();
+        try (DeflaterOutputStream out = new DeflaterOutputStream(zipped)) {
+            out.write("{\"short_message\":\"compressed\"}".getBytes(UTF_8));
+        }
+        assertThat(zipped.toByteArray()).doesNotContain(0);
+        try (Socket sender = new Socket(LOOPBACK, port)) {
+            zipped.writeTo(sender.getOutputStream());
+            sender.getOutputStream().write("\0{\"short_message\":\"plain\"}\0".getBytes(UTF_8));
+        }
+
+        awaitBodies("plain");
     }
 
     @Test

@@ -31,10 +31,15 @@ public final class GelfDecoder {
         try {
             byte[] json =
                     new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, bytes -> {}).bytes();
-            return decode(LazyJsonValue.object(json, 0, json.length));
+            return decodeUncompressed(json, json.length);
         } catch (IOException damaged) {
             throw malformed("the message cannot be decompressed: " + damaged.getMessage());
         }
+    }
+
+    /** @throws SynapException MALFORMED */
+    public static RawLogLine decodeUncompressed(byte[] json, int length) {
+        return decode(LazyJsonValue.object(json, 0, length));
     }
 
     static RawLogLine decode(LazyJsonValue message) {

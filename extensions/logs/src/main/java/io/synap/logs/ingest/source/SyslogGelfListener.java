@@ -12,10 +12,10 @@ import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,18 +62,19 @@ final class SyslogGelfListener implements LogSourceReader {
                 memory,
                 (bytes, length, cut) -> {
                     outbox.count(IngestProblem.CUT, cut && !isGelf ? 1 : 0);
-                    decode(bytes, length, outbox::put);
+                    // GELF has no compression over TCP. Each waiting connection would keep a decompressed message.
+                    decode(bytes, length, () -> GelfDecoder.decodeUncompressed(bytes, length), outbox::put);
                 });
     }
 
     private void datagram(InetAddress sender, byte[] datagram) {
         byte[] message = isGelf ? datagrams.receive(sender, datagram, System.nanoTime()) : datagram;
         if (message != null) {
-            decode(message, message.length, outbox::offer);
+            decode(message, message.length, () -> GelfDecoder.decode(message), outbox::offer);
         }
     }
 
-    private void decode(byte[] bytes, int length, Consumer<RawLogLine> to) {
+    private void decode(byte[] bytes, int length, Supplier<RawLogLine> gelf, Consumer<RawLogLine> to) {
         int end = length;
         while (end > 0 && (bytes[end - 1] == '\n' || bytes[end - 1] == '\r' || bytes[end - 1] == 0)) {
             end--;
@@ -82,10 +83,7 @@ final class SyslogGelfListener implements LogSourceReader {
             return;
         }
         try {
-            to.accept(
-                    isGelf
-                            ? GelfDecoder.decode(Arrays.copyOf(bytes, length))
-                            : syslog(LogLineReader.text(bytes, 0, end, UTF_8)));
+            to.accept(isGelf ? gelf.get() : syslog(LogLineReader.text(bytes, 0, end, UTF_8)));
         } catch (SynapException malformed) {
             outbox.count(IngestProblem.REJECTED, 1);
         }
