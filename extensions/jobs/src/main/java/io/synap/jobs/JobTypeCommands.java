@@ -85,6 +85,10 @@ final class JobTypeCommands {
         String id = LogProjectStore.checkId("type of job", request.text(TYPE));
         request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
         String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
+        if (handler.equals(JobType.WEBHOOK)) {
+            // As for another url: the type can replace a deleted one, whose publishers go on.
+            request.caller().requireQueue(Permission.READ, JobType.queue(id));
+        }
         List<JobType> all = JobTypeRegistry.all(contents);
         if (RESERVED.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the name '" + id + "' of a type of job is taken");

@@ -176,13 +176,14 @@ final class InternalResourcesTest {
         String blind = key("queue:{logs}:jobs:moved", "write", "configure");
         String first = "'url':'" + server.url("/") + "'}";
         String other = "{'url':'" + server.url("/other") + "'}";
-        ask(blind, "POST", "jobs", "{'type':'moved','handler':'webhook'," + first)
-                .ok();
+        String type = "{'type':'moved','handler':'webhook'," + first;
+        ask(operator, "POST", "jobs", type).ok();
 
         ask(blind, "PUT", "jobs/moved", "{" + first).ok();
         assertThat(ask(blind, "PUT", "jobs/moved", other).text()).contains("read on queue:{logs}:jobs:moved");
         ask(operator, "PUT", "jobs/moved", other).ok();
-        ask(operator, "DELETE", "jobs/moved", "").ok();
+        ask(blind, "DELETE", "jobs/moved", "").ok();
+        assertThat(ask(blind, "POST", "jobs", type).text()).contains("read on queue:{logs}:jobs:moved");
     }
 
     @Test

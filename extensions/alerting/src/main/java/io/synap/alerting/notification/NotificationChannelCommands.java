@@ -154,10 +154,8 @@ final class NotificationChannelCommands {
         if (request.has(SECRET)) {
             var _ = WebhookSignature.key(channel.secret());
         }
-        if (!channel.hasReceiverOf(before)
-                && metadata.find(NotificationChannel.KIND, channel.project(), channel.id())
-                        .isPresent()) {
-            // Its rules and its queue send log text to the other receiver.
+        if (!channel.hasReceiverOf(before)) {
+            // Rules send it log text. After a creation, a deleted rule that names its id can still send a resolution.
             request.caller().require(Permission.READ, channel.project());
         }
         checkCredentials(before, channel, request);

@@ -285,17 +285,19 @@ class LogPermissionTest {
 
     @Test
     void onlyAReaderDecidesWhereAlertsGo() {
-        String blind = lab.key(
+        Function<String, String> withRooms = action -> lab.key(
                 List.of(
-                        PermissionGrant.of("logs:routed", List.of("write", "configure")),
+                        PermissionGrant.of("logs:routed", List.of(action, "configure")),
                         PermissionGrant.of("stream:routed-*", List.of("*"))),
                 0);
+        String blind = withRooms.apply("write");
+        String reader = withRooms.apply("read");
         ask(everything, "POST /api/v1/projects", "{\"id\":\"routed\"}");
         BiFunction<String, String, String> alerts = (key, line) -> {
             String[] parts = line.replace('\'', '"').split(" ", 3);
             return ask(key, parts[0] + " /api/v1/projects/routed/alerts" + parts[1], parts[2]);
         };
-        assertThat(alerts.apply(blind, "POST /channels {'id':'c','type':'room','room':'routed-1'}"))
+        assertThat(alerts.apply(reader, "POST /channels {'id':'c','type':'room','room':'routed-1'}"))
                 .startsWith("201");
         assertThat(alerts.apply(blind, "POST /rules {'id':'quiet','type':'pattern'}"))
                 .startsWith("201");
@@ -303,6 +305,7 @@ class LogPermissionTest {
                 .startsWith("201");
 
         assertThat(List.of(
+                        "POST /channels {'id':'own','type':'room','room':'routed-2'}",
                         "POST /rules {'id':'own','type':'pattern','channels':['c']}",
                         "PUT /rules/quiet {'channels':['c'],'enabled':false}",
                         "PUT /rules/r {'level':'info'}",
