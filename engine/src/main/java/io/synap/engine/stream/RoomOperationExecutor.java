@@ -182,6 +182,14 @@ final class RoomOperationExecutor {
                 : adding - retention.freedBy(room, count - replacing, adding);
     }
 
+    /** Why the events of an append would be rejected; null if they would not. */
+    @Nullable
+    ErrorCode rejection(long operation, long now) {
+        var _ = body.of(operation).getByte();
+        retention.read(body);
+        return refuse(find(operation), body.getInt(), now);
+    }
+
     /** The fields of the event of an append; null if it has several. */
     @Nullable
     StreamEventFieldCursor singleEvent(long operation, long now) {

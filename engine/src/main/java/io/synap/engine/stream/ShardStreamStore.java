@@ -234,6 +234,11 @@ public final class ShardStreamStore implements DataTypeStore {
         return offset < 0 ? 0 : StoredStreamEvent.bytes(room.event(offset));
     }
 
+    /** Why the events of an append would be rejected, for example for their ids; null if they would not. Changes nothing. */
+    public @Nullable ErrorCode rejection(long append, long now) {
+        return writer.rejection(append, now);
+    }
+
     /** Whether an append has a single event, and that lacks the field with this code. */
     public boolean lacksField(long append, int code, long now) {
         StreamEventFieldCursor fields = writer.singleEvent(append, now);

@@ -407,7 +407,8 @@ public final class TopicService {
      * Executes the batch atomically.
      *
      * @return for each append the offset of its first event; the next events have consecutive offsets
-     * @throws SynapException PARTITION_NOT_FOUND when a room was deleted; CROSS_SLOT, OUT_OF_MEMORY
+     * @throws SynapException PARTITION_NOT_FOUND when a room was deleted; EVENT_ID_ZERO, EVENT_ID_TOO_SMALL,
+     *     EVENT_IDS_EXHAUSTED, CROSS_SLOT, OUT_OF_MEMORY
      */
     public long[] publish() {
         access.ensureServing();
@@ -431,6 +432,7 @@ public final class TopicService {
                 if (room == null) {
                     throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
                 }
+                shards.ensureAccepts(published.get(i), batch.operation(i));
                 offsets[i] = room.appendOffset();
             }
             access.batches().applyLocked(batch);

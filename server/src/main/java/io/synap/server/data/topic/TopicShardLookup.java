@@ -201,6 +201,16 @@ final class TopicShardLookup {
         return locked(room).streams().find(name.address(), name.length());
     }
 
+    /** @throws SynapException if the room, whose shard is locked, would reject the events of this append */
+    void ensureAccepts(Bytes room, long append) {
+        Shard shard = locked(room);
+        // The time of a shard never goes back, and automatic ids depend on it.
+        ErrorCode rejection = shard.streams().rejection(append, Math.max(access.now(), shard.time()));
+        if (rejection != null) {
+            throw new SynapException(rejection);
+        }
+    }
+
     /** The bit of a name's shard in a set of shards to lock. */
     long shardOf(Bytes of) {
         return 1L << HashSlots.shardOf(set(of), name.length());

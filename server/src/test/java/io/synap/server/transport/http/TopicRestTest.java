@@ -8,6 +8,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Topics over a real socket, in every syntax. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -55,6 +57,27 @@ final class TopicRestTest {
             POST   /api/v1/topics/chosen/events {'partition_id':3,'events':[{'key':'a'}]} -> 404 PARTITION_NOT_FOUND
             DELETE /api/v1/topics/chosen  -> 204
             """);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5-5, 5-5, 409 EVENT_ID_TOO_SMALL",
+        "5-5, 4-*, 409 EVENT_ID_TOO_SMALL",
+        "5-5, 0-0, 400 EVENT_ID_ZERO",
+        "18446744073709551615-18446744073709551615, *, 409 EVENT_IDS_EXHAUSTED"
+    })
+    void eventWithARefusedIdFailsItsWholeBatch(String last, String next, String error) {
+        talk("""
+            POST /api/v1/topics/NAME {'num_partitions':2} -> 201 {'success':true,'topic':'NAME','num_partitions':2,'replication_factor':1}
+            POST /api/v1/topics/NAME/events {'partition_id':1,'data':1,'stream_id':'LAST'} -> 201 {'partition_id':1,'offset':0,'topic':'NAME'}
+            POST /api/v1/topics/NAME/events {'partition_id':1,'data':2,'stream_id':'NEXT'} -> ERROR
+            POST /api/v1/topics/NAME/events {'events':[{'partition_id':0,'data':3},{'partition_id':1,'data':4,'stream_id':'NEXT'}]} -> ERROR
+            POST /api/v1/topics/NAME/events {'partition_id':0,'data':5} -> 201 {'partition_id':0,'offset':0,'topic':'NAME'}
+            DELETE /api/v1/topics/NAME -> 204
+            """.replace("NAME", "ids" + next.replace('*', 'x'))
+                .replace("LAST", last)
+                .replace("NEXT", next)
+                .replace("ERROR", error));
     }
 
     @Test
