@@ -137,6 +137,7 @@ public final class RoomKeyspaceAdapter {
                 return expire(index, room, operation, outcome);
             }
             boolean stores = stores(operation);
+            access.batches().ensureValueFits(operation);
             remove(List.of(room), OperationType.ROOM_DELETE, stores ? KeyspaceEventType.NONE : null);
             if (stores) {
                 return access.writeTo(index, operation, sink);
@@ -187,6 +188,7 @@ public final class RoomKeyspaceAdapter {
             return outcome;
         }
         require(Permission.CONFIGURE, room.database(), room.name());
+        access.batches().ensureValueFits(operation);
         long deadline = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE)
                 ? room.expiresAt()
                 : EncodedOperation.deadline(operation);

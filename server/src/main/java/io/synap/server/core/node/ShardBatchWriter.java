@@ -59,7 +59,10 @@ public final class ShardBatchWriter {
         admission.admit(batch, 0, access);
     }
 
-    /** Applies and logs operations whose shards are all locked by the accessor. */
+    /**
+     * Applies and logs operations whose shards are all locked by the accessor. The caller first rules out all rejections except
+     * VALUE_TOO_LARGE, because a rejected operation is skipped.
+     */
     public void applyLocked(OperationBatch batch) {
         session.ensureNone();
         stamp(batch);
@@ -73,9 +76,14 @@ public final class ShardBatchWriter {
     /** The engine would reject one operation and apply the others, such as the removal of a renamed key. */
     private void ensureValuesFit(OperationBatch batch) {
         for (int i = 0; i < batch.count(); i++) {
-            if (node.engine().exceedsValueLimit(batch.operation(i))) {
-                throw new SynapException(ErrorCode.VALUE_TOO_LARGE);
-            }
+            ensureValueFits(batch.operation(i));
+        }
+    }
+
+    /** For an operation whose shard is locked. */
+    void ensureValueFits(long operation) {
+        if (node.engine().exceedsValueLimit(operation)) {
+            throw new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
     }
 

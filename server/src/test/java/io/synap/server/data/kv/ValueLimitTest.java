@@ -34,6 +34,7 @@ final class ValueLimitTest {
             assertThat(redis.call("MSET", "renamed", LARGE, "moved", LARGE, "copied", LARGE))
                     .isEqualTo("OK");
             assertThat(redis.call("RPUSH", "list", "small", LARGE)).isEqualTo(2L);
+            assertThat(redis.call("SADD", "set", LARGE)).isEqualTo(1L);
         }
         try (LogServerFixture server = start("1kb");
                 RespClient redis = new RespClient(server.server().respPort())) {
@@ -42,6 +43,18 @@ final class ValueLimitTest {
                 String[] words = command.split(" ", -1);
                 softly.assertThat(String.valueOf(redis.call(words))).as(command).contains("limits.value_bytes_max");
                 softly.assertThat(redis.call("EXISTS", words[1])).as(command).isEqualTo(1L);
+            }
+            for (List<String> replacement : List.of(
+                    List.of("SUNIONSTORE", "room", "set"),
+                    List.of("BITOP", "NOT", "room", "copied"),
+                    List.of("EVAL", "return redis.call('SET', 'room', string.rep('x', 2000))", "0"))) {
+                redis.call("XADD", "room", "*", "field", "value");
+                softly.assertThat(String.valueOf(redis.call(replacement.toArray(String[]::new))))
+                        .as(replacement.getFirst())
+                        .contains("limits.value_bytes_max");
+                softly.assertThat(redis.call("TYPE", "room"))
+                        .as(replacement.getFirst())
+                        .isEqualTo("stream");
             }
             String both = """
                 {"command": "kv.mset", "payload": {"pairs": {"first": "small", "second": "%s"}}}\
