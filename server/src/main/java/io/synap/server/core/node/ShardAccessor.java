@@ -308,6 +308,11 @@ public final class ShardAccessor {
         changes++;
     }
 
+    /** Counts a message that the transaction publishes at its end in {@link #changes}. */
+    public void countPublished() {
+        changes++;
+    }
+
     /** A number that differs after a command has changed something. */
     public long changes() {
         return changes;

@@ -216,6 +216,7 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         };
         if (call.access().isInTransaction()) {
             call.access().transaction().afterCommit(send);
+            call.access().countPublished();
         } else {
             send.accept(0);
         }

@@ -33,7 +33,7 @@ final class InProcessRespCall implements RespCaller {
     private @Nullable SlicedCommandProgress progress;
     private @Nullable SuspendedCommand suspension;
     private boolean hasChanged;
-    /** Whether it is a script that has written, or a long one that may have. */
+    /** Whether it is a script that has written or published, or a long one that may have. */
     private boolean hasScriptEffects;
 
     private boolean awaitsLog;

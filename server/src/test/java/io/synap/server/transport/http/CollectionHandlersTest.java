@@ -131,6 +131,17 @@ class CollectionHandlersTest {
                 .isEqualTo("INVALID_ARGUMENT");
     }
 
+    @Test
+    void errorOfAScriptThatHasPublishedInvitesNoRetry() throws IOException {
+        String call = "redis.call {'args':['EVAL','redis.call([[PUBLISH]], [[news]], 1) return redis.error_reply([[OOM"
+                + " no]])',0]}";
+
+        // The first run can be slow enough to yield, and then counts as a script that has written.
+        for (int run = 0; run < 3; run++) {
+            assertThat(ask(call)).isEqualTo("INVALID_ARGUMENT");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"'KEYS','none*'", "'XRANGE','events','-','+'"})
     void aReadInSlicesLeavesOtherClientsInTheirDatabase(String read) throws IOException {
