@@ -123,7 +123,8 @@ public final class ShardGroupAdmin {
         long elsewhere = 0;
         Map<Integer, Long> leaving = new TreeMap<>();
         boolean isInCutover = false;
-        for (GroupOverview each : list()) {
+        List<GroupOverview> all = list();
+        for (GroupOverview each : all) {
             ShardGroupStatus state = each.state();
             if ((state == null) != lost.contains(each.number())) {
                 throw new RpcRefusedException("group " + each.number()
@@ -146,8 +147,31 @@ public final class ShardGroupAdmin {
             }
             call(each.getKey(), ShardMigrationScheduler.ABORT, each.getValue(), lost);
         }
+        if (!lost.isEmpty()) {
+            ensureNoOlderCopy(all, to);
+        }
         call(to, MigrationTarget.TAKE_OVER, lost.isEmpty() ? missing : ~elsewhere, lost);
         return Long.bitCount(missing);
+    }
+
+    /**
+     * A restored group lists a shard that has left until its first poll. The receiver would not mark that shard as taken over, so the
+     * return of a lost group could remove its writes.
+     */
+    private static void ensureNoOlderCopy(List<GroupOverview> all, int to) throws RpcRefusedException {
+        Map<Integer, Map<Integer, Long>> moves = new TreeMap<>();
+        for (GroupOverview each : all) {
+            ShardGroupStatus state = each.state();
+            moves.put(each.number(), state == null ? Map.of() : state.moves());
+        }
+        for (Map.Entry<Integer, Long> own : moves.getOrDefault(to, Map.of()).entrySet()) {
+            for (Map.Entry<Integer, Map<Integer, Long>> other : moves.entrySet()) {
+                if (other.getValue().getOrDefault(own.getKey(), Long.MAX_VALUE) < own.getValue()) {
+                    throw new RpcRefusedException("group " + other.getKey() + " still has an older copy of shard "
+                            + own.getKey() + "; repeat this when it has reached group " + to);
+                }
+            }
+        }
     }
 
     /** Lets a restored group stop waiting for groups that will return. It takes over no shard, so it returns 0. */

@@ -134,7 +134,9 @@ final class ShardGroupPoller {
             // Only a leader that the members still follow knows this for certain.
             writer.commit(1L << shard, operations -> {});
             throw node.fault(new IOException("group " + group + " has taken over shard " + shard
-                    + " without its data, which this group has; back this folder up, and start with an empty one"));
+                    + " without the data that this group has, or has got it after a take-over. Nothing was removed."
+                    + " Back this folder up; then restore a backup from after the take-over, or start with an empty"
+                    + " folder"));
         }
         writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));
         LOG.warn(

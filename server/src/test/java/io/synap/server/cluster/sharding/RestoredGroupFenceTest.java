@@ -2,6 +2,8 @@ package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.protocol.operation.ShardControlOperation;
+import io.synap.protocol.state.ShardPlacement;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Random;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -51,13 +54,17 @@ class RestoredGroupFenceTest {
         groups.call(last, "SET", "{left}key", "later");
         groups.stop(down);
         groups.stop(1);
+        restoreFolder("backup", "restored");
+        startRestored(true);
+    }
+
+    private void restoreFolder(String backup, String target) throws IOException {
         BackupRestorer.restore(
-                folder.resolve("backup"),
-                folder.resolve("restored"),
+                folder.resolve(backup),
+                folder.resolve(target),
                 new DiskFileStore(),
                 Clock.systemUTC(),
-                new Random(1));
-        startRestored(true);
+                new Random(target.hashCode()));
     }
 
     private void startRestored(boolean keepsData) throws IOException {
@@ -107,6 +114,61 @@ class RestoredGroupFenceTest {
         assertThat(groups.call(1, "GET", "{left}key")).isEqualTo("again");
         assertThat(groups.node(2).failure()).hasMessageContaining("has taken over");
         groups.stopFailed(2);
+    }
+
+    @Test
+    void takeOverWaitsUntilAnotherGroupHasDroppedItsOlderCopyOfAShard() throws Exception {
+        groups.start(3);
+        groups.awaitLeader(3);
+        groups.add(3);
+        groups.awaitKnown(3);
+        groups.move("{left}", 2);
+        groups.stop(2);
+        BackupCreator.create(folder.resolve("group2"), new DiskFileStore(), folder.resolve("backup2"));
+        groups.start(2);
+        groups.awaitLeader(2);
+        groups.move("{left}", 3);
+        groups.stop(3);
+        groups.stop(2);
+        restoreFolder("backup2", "restored2");
+        groups.start(2, "persistence.dir=" + folder.resolve("restored2"), "cluster.keep_data=true");
+        groups.awaitLeader(2);
+        int shard = ShardGroupCluster.shardOf("left");
+        Supplier<String> takeOver = () -> groups.post(2, "/cluster/take-over", "{\"group\":2,\"lost\":[3]}");
+
+        // Group 1 lists the shard as after a restore. While the lock is held, its poll cannot drop it.
+        String[] early = new String[1];
+        new ShardMigrationCommitter(groups.node(1)).commit(1L << shard, operations -> {
+            operations.execute(shard, new ShardControlOperation.Place(ShardPlacement.FIRST));
+            early[0] = takeOver.get();
+        });
+        if (!early[0].startsWith("200")) {
+            assertThat(early[0]).contains("group 1 still has an older copy of shard " + shard);
+            Eventually.untilAskingRarely(() -> takeOver.get().startsWith("200"));
+        }
+        Eventually.untilAskingRarely(() -> "OK".equals(groups.call(2, "SET", "{left}key", "again")));
+        groups.start(3);
+
+        Eventually.untilAskingRarely(
+                () -> groups.server(3).failed() || !"again".equals(groups.call(2, "GET", "{left}key")));
+        assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("again");
+        groups.stopFailed(3);
+    }
+
+    @Test
+    void backupFromBeforeATakeOverStopsAndSaysWhatToRestore() throws IOException {
+        restore(3, 3);
+        Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
+        groups.move("{stayed}", 2);
+        groups.stop(1);
+        restoreFolder("backup", "again");
+
+        groups.start(1, "persistence.dir=" + folder.resolve("again"), "cluster.keep_data=true");
+
+        Eventually.until(() -> groups.server(1).failed());
+        Throwable failure = groups.node(1).failure();
+        groups.stopFailed(1);
+        assertThat(failure).hasMessageContaining("restore a backup from after the take-over");
     }
 
     @Test
