@@ -42,9 +42,19 @@ class CutOffMemberAdminTest {
                     .filter(each -> !each.equals(member))
                     .forEach(cluster::stop);
             cluster.start(member);
-            Eventually.until(() -> cluster.tracker(member).links().isCutOff());
-
             port = cluster.member(member).server().respPort();
+            try (Socket monitor = connect(port)) {
+                monitor.getOutputStream().write(("AUTH " + key + "\r\nMONITOR\r\n").getBytes(StandardCharsets.UTF_8));
+                assertThat(monitor.getInputStream().readNBytes(10)).asString().isEqualTo("+OK\r\n+OK\r\n");
+                Eventually.until(() -> cluster.tracker(member).links().isCutOff());
+
+                monitor.setSoTimeout(10_000);
+                assertThat(monitor.getInputStream().read()).isEqualTo(-1);
+            }
+
+            assertThat(resp(port, key, "READONLY\r\nFUNCTION DUMP"))
+                    .contains("leader")
+                    .doesNotContain("$");
             for (String command : new String[] {"CONFIG GET maxmemory", "CLIENT PAUSE 1", "ACL LOG", "SHUTDOWN"}) {
                 assertThat(resp(port, key, command)).as(command).contains("may be revoked");
             }
@@ -74,9 +84,12 @@ class CutOffMemberAdminTest {
                         + "\r\nConnection: close\r\n\r\n");
     }
 
+    private static Socket connect(int port) throws IOException {
+        return new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.ofLiteral("127.0.0.2"), 0);
+    }
+
     private static String exchange(int port, String request) throws IOException {
-        try (Socket socket =
-                new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.ofLiteral("127.0.0.2"), 0)) {
+        try (Socket socket = connect(port)) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -1,5 +1,6 @@
 package io.synap.server.transport.resp;
 
+import io.synap.server.core.command.CutOffAdminCheck;
 import io.synap.server.core.topology.LeaderTracker;
 import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import java.util.HashSet;
@@ -66,8 +67,8 @@ final class ConnectionTimeoutSweeper {
         long idle = loop.shared().tuning().idleTimeoutMillis();
         for (RespConnection connection : all.toArray(RespConnection[]::new)) {
             long silence = loop.now() - connection.client().activeMillis();
-            boolean listens = connection.client().isSubscriber()
-                    || loop.shared().monitors().has(connection);
+            boolean monitors = loop.shared().monitors().has(connection);
+            boolean listens = connection.client().isSubscriber() || monitors;
             // A client that waits for the server is not idle.
             boolean waits = listens || (connection.stops().any() && !connection.isClosing());
             RespClusterRoute route = connection.route();
@@ -87,7 +88,11 @@ final class ConnectionTimeoutSweeper {
                                     | RespBlockReasons.AWAITING_LEADER
                                     | RespBlockReasons.AWAITING_UPSTREAM)
                     && !listens;
-            boolean refused = waits && changed && !exempt;
+            boolean refused = (waits && changed && !exempt)
+                    || (monitors
+                            && CutOffAdminCheck.refusal(
+                                            loop.node(), connection.client().who())
+                                    != null);
             if (failed || reloading || silent || stuck || refused || starved) {
                 connection.abort();
             } else {
