@@ -3,6 +3,7 @@ package io.synap.server.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.KvOperation;
 import io.synap.replication.NodePersistence;
@@ -12,6 +13,7 @@ import io.synap.server.config.SynapConfig;
 import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.SystemRecordService;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -26,7 +28,7 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader takes a snapshot while its state has an uncommitted operation. */
+/** A leader takes a snapshot, or stops, while its state has an uncommitted operation. */
 final class UncommittedSnapshotTest {
     /** The data of a member, without the others. */
     private static final class Member implements AutoCloseable {
@@ -92,6 +94,22 @@ final class UncommittedSnapshotTest {
 
             assertThat(snapshot.get(20, TimeUnit.SECONDS).sequences()).isEqualTo(leader.log.sequences());
         }
+    }
+
+    @Test
+    void closeFailsASystemRecordThatCanNoLongerBeCommitted() throws Exception {
+        CompletableFuture<Long> written;
+        try (Member leader = new Member(folder)) {
+            var _ = leader.increment(1, 1);
+            written = leader.storage
+                    .node()
+                    .records()
+                    .put("name", Bytes.utf8("value"), SystemRecordService.ANY_VERSION)
+                    .toCompletableFuture();
+        }
+
+        assertThat(written).isCompletedExceptionally();
+        assertThat(written.exceptionNow()).hasMessage(ErrorCode.SHUTTING_DOWN.message());
     }
 
     @Test

@@ -212,6 +212,10 @@ public final class SystemRecordService implements AutoCloseable {
         try {
             while (position > node.synced()) {
                 node.ensureServing();
+                // A member has left its cluster by then, so nothing is committed any more.
+                if (executor.isShutdown() && node.leadership() != null) {
+                    throw new SynapException(ErrorCode.SHUTTING_DOWN);
+                }
                 LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
             }
         } finally {
@@ -250,7 +254,7 @@ public final class SystemRecordService implements AutoCloseable {
         }
     }
 
-    /** Waits until the accepted writes are done. */
+    /** Waits until the accepted writes are done. In a cluster, those that are not committed fail. */
     @Override
     public void close() {
         executor.shutdown();
