@@ -46,6 +46,8 @@ final class UncommittedSnapshotTest {
                                     "cluster.enabled=true",
                                     "cluster.nodes=[n1@127.0.0.1:1]")),
                     Clock.systemUTC());
+            // Its read barrier could become an entry of its own, before that of the operation.
+            storage.stopSealing();
             log = Objects.requireNonNull(storage.replicatedLog());
             kept = Objects.requireNonNull(storage.persistence());
         }
