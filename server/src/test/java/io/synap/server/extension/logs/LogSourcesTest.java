@@ -214,7 +214,7 @@ class LogSourcesTest {
     }
 
     @Test
-    void gelfOverTcpIsNotDecompressed() throws IOException {
+    void gelfOverTcpCanBeCompressedIfThatLeavesNoNul() throws IOException {
         int port = listen("gelf");
         ByteArrayOutputStream zipped = new ByteArrayOutputStream();
         try (DeflaterOutputStream out = new DeflaterOutputStream(zipped)) {
@@ -226,7 +226,7 @@ class LogSourcesTest {
             sender.getOutputStream().write("\0{\"short_message\":\"plain\"}\0".getBytes(UTF_8));
         }
 
-        awaitBodies("plain");
+        awaitBodies("compressed", "plain");
     }
 
     @Test

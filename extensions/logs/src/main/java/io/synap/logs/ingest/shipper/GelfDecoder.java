@@ -6,6 +6,7 @@ import io.synap.logs.parse.RawLogLine;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /** Decodes messages of the Graylog Extended Log Format. Stateless. */
 public final class GelfDecoder {
@@ -26,20 +27,19 @@ public final class GelfDecoder {
      * @throws SynapException MALFORMED, BODY_TOO_LARGE
      */
     public static RawLogLine decode(byte[] message) {
+        return decode(message, _ -> {});
+    }
+
+    /** @param heap is told the size of a compressed message's content before that is allocated, and can throw */
+    public static RawLogLine decode(byte[] message, LongConsumer heap) {
         // The header of zlib names its method in the low bits of the first byte.
         boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
         try {
-            byte[] json =
-                    new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, bytes -> {}).bytes();
-            return decodeUncompressed(json, json.length);
+            byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, heap).bytes();
+            return decode(LazyJsonValue.object(json, 0, json.length));
         } catch (IOException damaged) {
             throw malformed("the message cannot be decompressed: " + damaged.getMessage());
         }
-    }
-
-    /** @throws SynapException MALFORMED */
-    public static RawLogLine decodeUncompressed(byte[] json, int length) {
-        return decode(LazyJsonValue.object(json, 0, length));
     }
 
     static RawLogLine decode(LazyJsonValue message) {

@@ -40,7 +40,7 @@ final class MessageFramer {
     private static final Logger LOG = LoggerFactory.getLogger(MessageFramer.class);
     private static final int READ_BYTES = 8 << 10;
     /** A longer message needs shared memory, and is cut if there is none. */
-    private static final int OWN_BYTES = 4 << 10;
+    static final int OWN_BYTES = 4 << 10;
 
     private static final int COUNT_DIGITS_MAX = 9;
     private static final int BYTE_ORDER_MARK_START = 0xef;

@@ -8,13 +8,16 @@ import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.parse.SyslogMessage;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogSourceDefinition;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -62,9 +65,25 @@ final class SyslogGelfListener implements LogSourceReader {
                 memory,
                 (bytes, length, cut) -> {
                     outbox.count(IngestProblem.CUT, cut && !isGelf ? 1 : 0);
-                    // GELF has no compression over TCP. Each waiting connection would keep a decompressed message.
-                    decode(bytes, length, () -> GelfDecoder.decodeUncompressed(bytes, length), outbox::put);
+                    put(bytes, length);
                 });
+    }
+
+    /** A connection keeps its message while it waits for the buffer, so a decompressed one counts as unfinished. */
+    private void put(byte[] bytes, int length) {
+        int[] acquired = {0};
+        LongConsumer heap = size -> {
+            int shared = (int) Math.max(0, size - MessageFramer.OWN_BYTES);
+            if (!memory.unfinished.tryAcquire(shared)) {
+                throw new SynapException(ErrorCode.OVERLOADED);
+            }
+            acquired[0] += shared;
+        };
+        try {
+            decode(bytes, length, () -> GelfDecoder.decode(Arrays.copyOf(bytes, length), heap), outbox::put);
+        } finally {
+            memory.unfinished.release(acquired[0]);
+        }
     }
 
     private void datagram(InetAddress sender, byte[] datagram) {

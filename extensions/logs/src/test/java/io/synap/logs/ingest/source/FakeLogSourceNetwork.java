@@ -24,10 +24,20 @@ final class FakeLogSourceNetwork implements LogSourceTransport {
     Map<String, String> answerHeaders = Map.of();
     String body = "";
     int openFiles;
+    Consumer<InputStream> connections = _ -> {};
 
     @Override
-    public Port listenTcp(String host, int port, Consumer<InputStream> receiver) throws IOException {
-        throw new IOException("it has no sockets");
+    public Port listenTcp(String host, int port, Consumer<InputStream> receiver) {
+        connections = receiver;
+        return new Port() {
+            @Override
+            public long lost() {
+                return 0;
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     @Override

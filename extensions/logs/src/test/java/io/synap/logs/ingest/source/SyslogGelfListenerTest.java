@@ -8,8 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.logs.store.LogAnalysisCounters;
+import io.synap.logs.store.LogSourceDefinition;
 import io.synap.protocol.error.SynapException;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -112,6 +116,34 @@ class SyslogGelfListenerTest {
 
         assertThat(problems).containsExactly(IngestProblem.REJECTED, IngestProblem.DROPPED);
         assertThat(memory.unfinished.availablePermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
+    }
+
+    @Test
+    void aCompressedMessageOverTcpIsDecompressedWithinTheBudget() throws IOException {
+        FakeLogSourceNetwork network = new FakeLogSourceNetwork();
+        LogSourceDefinition source =
+                new LogSourceDefinition("p", "s", "", "gelf", "tcp", 1, "", "", "", "", Map.of(), 0, false, 0, 0);
+        String text = "a long line, ".repeat(317);
+        ByteArrayOutputStream sent = new ByteArrayOutputStream();
+        for (String each : List.of(text, "short")) {
+            try (DeflaterOutputStream out = new DeflaterOutputStream(sent)) {
+                out.write(("{\"short_message\":\"" + each + "\"}").getBytes(UTF_8));
+            }
+            sent.write(0);
+        }
+        assertThat(sent.toString(UTF_8).split("\0", -1))
+                .as("no NUL within a message")
+                .hasSize(3);
+        SyslogGelfListener listener = new SyslogGelfListener(source, "", network, memory, outbox);
+
+        network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
+        assertThat(memory.unfinished.drainPermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
+        network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
+        listener.close();
+
+        assertThat(project.texts).containsExactly(text, "short", "short");
+        assertThat(project.problems).isEqualTo(Map.of(IngestProblem.REJECTED, 1L));
+        assertThat(memory.unfinished.availablePermits()).isZero();
     }
 
     @Test
