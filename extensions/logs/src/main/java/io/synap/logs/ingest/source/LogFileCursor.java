@@ -34,7 +34,7 @@ record LogFileCursor(
     static final int LINES_MAX = 50_000;
 
     /** Of one commit. The rows of an export grow by the names of their columns. */
-    private static final int EXPORT_CHARS_MAX = 8 << 20;
+    static final int EXPORT_CHARS_MAX = 8 << 20;
 
     interface Receiver {
         void line(String text, boolean cut);

@@ -360,6 +360,7 @@ final class LogFileTailer implements LogSourceReader {
     /** Reads about one part, the older files first, and returns whether there may be more. */
     private boolean read(LogSourceSink.Lines lines) throws IOException {
         long bytes = 0;
+        long[] chars = {0};
         boolean hasNext = files.stream().anyMatch(each -> !each.rotated && each.size > 0);
         for (Followed each : List.copyOf(files)) {
             long size = each.file.channel().size();
@@ -378,10 +379,11 @@ final class LogFileTailer implements LogSourceReader {
             each.cursor = before.read(part, base, ends && base + part.limit() >= size, (text, cut) -> {
                 lines.add(new RawLogLine(text, folder.hasPattern() ? each.name : "", 0, attributes, false));
                 lines.count(IngestProblem.CUT, cut ? 1 : 0);
+                chars[0] += text.length();
             });
             bytes += each.cursor.offset() - before.offset();
             // A line has a byte at least, so fewer bytes have not reached the limit of lines.
-            if (bytes >= LogFileCursor.LINES_MAX) {
+            if (bytes >= LogFileCursor.LINES_MAX || chars[0] >= LogFileCursor.EXPORT_CHARS_MAX) {
                 if (!each.rotated) {
                     // The other files get their turn.
                     files.remove(each);

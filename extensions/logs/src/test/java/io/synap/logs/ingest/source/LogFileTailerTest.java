@@ -225,6 +225,24 @@ class LogFileTailerTest {
         assertThat(project.texts).containsExactly("one", "a longer line", "after the hole");
     }
 
+    @Test
+    void anExportThatGrowsBeyondOneCommitIsReadToItsEnd() throws IOException {
+        // Each row repeats the names, in which JSON needs six characters for a control character.
+        append("app.log", "message" + (",a" + "\1".repeat(126) + "z").repeat(20) + "\n");
+        follow();
+        append("app.log", ("m" + ",1".repeat(20) + "\n").repeat(700));
+        follow();
+        int whileInPlace = project.texts.size();
+
+        append("app.log", ("m" + ",1".repeat(20) + "\n").repeat(1_100));
+        rotate(false);
+        follow();
+        nowMillis += 1_000_000;
+        follow();
+
+        assertThat(List.of(whileInPlace, project.texts.size())).containsExactly(700, 1_800);
+    }
+
     @ParameterizedTest
     @CsvSource({"false,false", "true,false", "true,true"})
     void noLineIsLostOrRepeatedThroughRotationsRestartsAndFailedCommits(boolean byCopy, boolean keepsOffset)
