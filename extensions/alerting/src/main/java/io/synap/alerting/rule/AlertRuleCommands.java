@@ -95,7 +95,7 @@ final class AlertRuleCommands {
         handlers.add(
                 AlertRuleDescriptors.LIST_ALERT_RULES,
                 request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json));
-        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(named(request)));
+        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(request, named(request)));
         handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request)));
         handlers.add(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete);
         handlers.add(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun);
@@ -155,7 +155,7 @@ final class AlertRuleCommands {
             throw unknown;
         }
         alerts.changed(request.project());
-        return show(saved);
+        return show(request, saved);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -210,10 +210,12 @@ final class AlertRuleCommands {
         };
     }
 
-    private ExtensionReply show(AlertRule rule) {
+    private ExtensionReply show(ExtensionRequest request, AlertRule rule) {
         String project = rule.origin().project();
-        return ExtensionReply.of(json(
-                rowsOf(project, metadata.list(AlertRule.KIND, project).size()).apply(rule)));
+        Row row = rowsOf(project, metadata.list(AlertRule.KIND, project).size()).apply(rule);
+        // The state tells whether the logs contain what the rule searches for.
+        boolean mayRead = request.caller().may(Permission.READ, project);
+        return ExtensionReply.of(json(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
     }
 
     private static ObjectNode json(Row row) {

@@ -319,6 +319,22 @@ class LogPermissionTest {
     }
 
     @Test
+    void anEditOfARuleShowsNoStateWithoutRead() {
+        String project = " /api/v1/projects/probed";
+        String blind = key("logs:probed", "configure");
+        ask(everything, "POST /api/v1/projects", "{\"id\":\"probed\"}");
+        String rule = "{'id':'r','type':'rate','threshold':0,'interval_ms':1000,'filters':{'search':'vault'}}";
+        assertThat(ask(blind, "POST" + project + "/alerts/rules", rule.replace('\'', '"')))
+                .startsWith("201");
+        ask(everything, "POST" + project + "/files?wait=true", "ERROR connection refused by vault");
+        Eventually.until(
+                () -> ask(everything, "GET" + project + "/alerts/rules/r", "").contains("\"firing\":1"));
+
+        assertThat(ask(blind, "PUT" + project + "/alerts/rules/r", "{}")).contains("\"state\":\"ok\"", "\"firing\":0");
+        assertThat(ask(everything, "PUT" + project + "/alerts/rules/r", "{}")).contains("\"firing\":1");
+    }
+
+    @Test
     void anEditOfAPatternShowsNoLogsWithoutRead() {
         String project = " /api/v1/projects/edited";
         ask(everything, "POST /api/v1/projects", "{\"id\":\"edited\"}");
