@@ -98,7 +98,13 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
     @Override
     public void accept(String project, List<HttpCapture.Captured> captures) {
-        Tally tally = tally(project);
+        Tally tally;
+        try {
+            tally = tally(project);
+        } catch (SynapException | SynapClientException unreadable) {
+            counters.captures.failed.add(captures.size());
+            return;
+        }
         int left = captures.size();
         try {
             RequestCapturePolicy policy = RequestCapturePolicy.of(store, project);

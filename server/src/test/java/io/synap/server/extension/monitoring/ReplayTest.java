@@ -2,12 +2,18 @@ package io.synap.server.extension.monitoring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.synap.client.SynapClient;
 import io.synap.client.room.From;
 import io.synap.extension.storage.RoomHandle;
+import io.synap.logs.store.LogProjectStore;
+import io.synap.logs.store.ProjectMetadataStore;
 import io.synap.monitoring.ApiMonitoringService;
 import io.synap.monitoring.replay.HttpCaptureStore;
+import io.synap.monitoring.replay.HttpReplayCounters;
+import io.synap.monitoring.replay.HttpReplaySettings;
 import io.synap.server.Eventually;
 import io.synap.server.cli.CommandLineDriver;
 import io.synap.server.extension.LogServerFixture;
@@ -133,6 +139,26 @@ class ReplayTest {
             assertThat(lab.send("GET", "/replay/" + absent, "").code()).isEqualTo("REQUEST_NOT_FOUND");
         }
         assertThat(list("", "id")).containsExactly(next);
+    }
+
+    @Test
+    void unreadableMetadataDoesNotFailABatchWhoseRecordsAreStored() {
+        SynapClient closed = SynapClient.connect("http://127.0.0.1:" + lab.server.port());
+        closed.close();
+        LogProjectStore store = lab.server.store();
+        HttpCaptureStore snapshots = new HttpCaptureStore(
+                new LogProjectStore(
+                        closed,
+                        new ProjectMetadataStore(closed),
+                        store.settings(),
+                        store.capacity(),
+                        store.history(),
+                        store.counters(),
+                        store.clock()),
+                lab.server.component(HttpReplaySettings.class),
+                new HttpReplayCounters());
+
+        assertThatCode(() -> snapshots.accept(project, List.of())).doesNotThrowAnyException();
     }
 
     @Test
