@@ -45,6 +45,9 @@ final class WriteAdmissionControl {
 
     private static final long READ_INTERVAL_NANOS = 1_000_000;
 
+    /** The audit log may use a quarter of the reserve. Anyone can cause its events, so it leaves the rest for notifications and results. */
+    private static final int AUDIT_RESERVE_DIVISOR = 4;
+
     private static final long NOTHING = Long.MIN_VALUE;
 
     private final @Nullable WriteAheadLog log;
@@ -146,7 +149,7 @@ final class WriteAdmissionControl {
             need = Math.max(0, growth(operation, access));
             freeMemory(
                     need,
-                    overdraft,
+                    isOfAuditLog(operation) ? budget.logs().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
                     ofKeys,
                     ofKeys ? EncodedOperation.key(operation) : 0,
                     EncodedOperation.keyLength(operation),
@@ -355,6 +358,13 @@ final class WriteAdmissionControl {
         } finally {
             shard.unlock();
         }
+    }
+
+    private boolean isOfAuditLog(long operation) {
+        byte type = EncodedOperation.type(operation);
+        return (type == OperationType.ROOM_APPEND || type == OperationType.ROOM_CONFIGURE)
+                && EncodedOperation.database(operation) == 0
+                && node.isReservedRoom(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
     }
 
     private static boolean isOfKeys(long operation) {

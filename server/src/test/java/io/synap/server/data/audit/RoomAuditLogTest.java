@@ -12,6 +12,7 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.LruLfuMode;
 import io.synap.engine.stream.StreamEventFieldCursor;
 import io.synap.engine.stream.StreamRoom;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamEventFieldFormat;
@@ -66,6 +67,27 @@ final class RoomAuditLogTest {
                         "login.failed ann {\"address\":\"10.0.0.2\"}",
                         "user.created root {\"address\":\"10.0.0.3\",\"name\":\"bob\"}",
                         "login.failed ann {\"address\":\"10.0.0.1\",\"count\":49}");
+    }
+
+    @Test
+    void atFullMemoryEventsAreWrittenWithinAPartOfTheReserve() {
+        node.budget().change(1, EvictionPolicy.NOEVICTION);
+        try (RoomAuditLog log = new RoomAuditLog(node, "audit", 100, HOUR_MILLIS)) {
+            log.record("share.revoked", "ann", "10.0.0.1", Map.of());
+        }
+        assertThat(engine.usedBytes()).isPositive();
+        assertThat(events()).hasSize(1);
+
+        AuditEventAppender appender = new AuditEventAppender(node.newAccess(), "audit", 100_000, 1 << 16);
+        AuditEvent event = AuditEvent.of("login.failed", "a".repeat(250), "10.0.0.1", Map.of());
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 100_000; i++) {
+                        appender.write(event, 1, 0);
+                    }
+                })
+                .isInstanceOfSatisfying(
+                        SynapException.class, full -> assertThat(full.code()).isEqualTo(ErrorCode.OUT_OF_MEMORY));
+        assertThat(engine.usedBytes()).isBetween(1L << 20, 2L << 20);
     }
 
     @Test
