@@ -2,6 +2,7 @@ package io.synap.server.data.kv;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.KeyValueEntry;
+import io.synap.protocol.command.Permission;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
@@ -95,6 +96,9 @@ final class KvValueHttpHandlers {
         } else {
             store.value.set(exchange.body());
             options = KvSetOptions.of(exchange.query(), store.now());
+        }
+        if (options.returnsOld()) {
+            exchange.allowed().requireToo(Permission.READ, store.key);
         }
         OperationOutcome outcome =
                 store.setAndNote(conditional(exchange, options).checked());

@@ -148,6 +148,28 @@ class PermissionMatrixTest {
     }
 
     @Test
+    void thePreviousValueOfAKeyNeedsRead() {
+        String writer = lab.key(List.of(PermissionGrant.of("kv", List.of("write"))), 0);
+        result(right, "kv.set {'key':'secret13','value':'hidden'}");
+
+        assertThat(List.of(
+                        sendAs(writer, "PUT /api/v1/kv/secret13?raw=true&get=true", "x"),
+                        sendAs(writer, "PUT /api/v1/kv/secret13", "{'value':'x','get':true}"),
+                        sendAs(writer, "POST /kv/set", "{'key':'secret13','value':'x','get':true}")))
+                .allSatisfy(answer -> assertThat(answer).contains("read on kv:secret13"));
+        assertThat(sendAs(right, "PUT /api/v1/kv/secret13?raw=true&get=true", "x"))
+                .contains("hidden");
+        assertThat(sendAs(writer, "PUT /api/v1/kv/secret13", "{'value':'y'}"))
+                .contains("version")
+                .doesNotContain("old_value");
+    }
+
+    private static String sendAs(String key, String line, String body) {
+        return HttpServerFixture.text(server.send(
+                line, body.replace('\'', '"'), "content-type", "application/json", "authorization", "Bearer " + key));
+    }
+
+    @Test
     void aGrantOnTheServerTakesNoPattern() {
         String create = "auth.token {'username':'visitor','permissions':[{'resource':'admin:mine*','actions':['*']}]}";
 
