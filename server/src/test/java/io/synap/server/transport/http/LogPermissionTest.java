@@ -353,6 +353,9 @@ class LogPermissionTest {
                             .doesNotContain("refused");
                     Eventually.until(() -> ask(everything, line, body).contains("refused"));
                 });
+        // Its own rules would tell a key which words the pattern has.
+        assertThat(ask(key("logs:edited", "configure"), "PUT" + pattern + "/correction", "{\"severity\":\"low\"}"))
+                .contains("\"category\":\"none\"", "\"severity\":\"low\"", "\"confidence\":0.0,");
     }
 
     @Test

@@ -197,12 +197,15 @@ public final class ClassificationCommands {
             var _ = room.remove(replaced);
             return room.read();
         });
-        ObjectNode json = SnakeCaseJson.object(PatternClassifier.of(changed).classify(pattern));
-        if (!request.caller().may(Permission.READ, request.project())) {
-            // Evidence quotes the logs.
-            json.putArray("evidence");
-        }
-        return ExtensionReply.of(json);
+        // Evidence quotes the logs, and the rest tells which of the caller's rules match them.
+        PatternClassification shown = request.caller().may(Permission.READ, request.project())
+                ? PatternClassifier.of(changed).classify(pattern)
+                : new PatternClassification(
+                        category == null ? LogErrorCategory.NONE : category,
+                        severity == null ? LogErrorSeverity.NONE : severity,
+                        category == null ? 0 : 1,
+                        List.of());
+        return ExtensionReply.of(SnakeCaseJson.object(shown));
     }
 
     private static Set<String> correctedIds(List<ClassificationCorrection> all, PatternWithExample pattern) {
