@@ -2,9 +2,14 @@ package io.synap.server.core.node;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
+import io.synap.engine.stream.StreamRoom;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.OperationFlags;
+import io.synap.protocol.operation.OperationType;
+import io.synap.server.core.notify.KeyspaceEventType;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Writes several operations, or one to many shards, as one log record. Confined to the thread of its accessor. */
 public final class ShardBatchWriter {
@@ -64,11 +69,19 @@ public final class ShardBatchWriter {
      * VALUE_TOO_LARGE, because a rejected operation is skipped.
      */
     public void applyLocked(OperationBatch batch) {
+        applyLocked(batch, null);
+    }
+
+    /** @param replaced a room that is removed first, unless the batch is refused; the caller checks the rights */
+    public void applyLocked(OperationBatch batch, @Nullable StreamRoom replaced) {
         session.ensureNone();
         stamp(batch);
         admission.admitOnDisk(batch);
         access.transaction().locks.takeMore(batch.shards());
         ensureValuesFit(batch);
+        if (replaced != null) {
+            access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+        }
         access.rooms().removeConflictingRooms(batch);
         applyAll(batch, false);
     }

@@ -166,7 +166,7 @@ public final class ShardTransaction {
         continuesAfterErrors = true;
     }
 
-    /** Returns the error for a first write. Later writes get it too, because they may remove what that one should have stored. */
+    /** Returns the error for a refused write. Later writes get it too, because they may remove what that one should have stored. */
     SynapException refusesWrites(SynapException error) {
         if (continuesAfterErrors) {
             refusal = error;

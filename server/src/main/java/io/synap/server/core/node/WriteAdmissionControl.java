@@ -101,7 +101,15 @@ final class WriteAdmissionControl {
     }
 
     private LogCapacity logCapacity() {
-        return log == null || (transaction != null && transaction.hadDiskSpace) ? LogCapacity.ENOUGH : log.capacity();
+        return log == null || hadDiskSpace() ? LogCapacity.ENOUGH : log.capacity();
+    }
+
+    private boolean hadDiskSpace() {
+        return transaction != null && transaction.hadDiskSpace;
+    }
+
+    private SynapException refusal(LimitHitCounter limit, SynapException error) {
+        return limit.refuses(transaction == null ? error : transaction.refusesWrites(error));
     }
 
     boolean hasDiskSpace() {
@@ -127,7 +135,7 @@ final class WriteAdmissionControl {
     void admitOnDisk(OperationBatch batch) {
         for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
             if (need(batch.operation(i)) != 0) {
-                throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+                throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
             }
         }
     }
@@ -203,7 +211,7 @@ final class WriteAdmissionControl {
      */
     void admitScript() {
         if (logCapacity() != LogCapacity.ENOUGH) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
         }
         if (fits(1, false)) {
             return;
@@ -212,10 +220,13 @@ final class WriteAdmissionControl {
         if (free != NOTHING
                 && budget.overcommitted(-Math.min(free, familiesFree)) > OVERCOMMIT_BYTES_MAX / 2
                 && (familiesFree < 0 || -free > node.engine().evictableBytes(budget.effectivePolicy()))) {
-            throw LimitHitCounter.MEMORY.refuses(new SynapException(
-                    ErrorCode.OUT_OF_MEMORY,
-                    "scripts have exceeded " + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
-                            + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
+            throw refusal(
+                    LimitHitCounter.MEMORY,
+                    new SynapException(
+                            ErrorCode.OUT_OF_MEMORY,
+                            "scripts have exceeded "
+                                    + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
+                                    + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
         }
     }
 
@@ -232,8 +243,8 @@ final class WriteAdmissionControl {
     }
 
     private void admitted(long bytes, long logBytes) {
-        if (log != null && !log.hasDiskCapacity(logBytes)) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        if (log != null && !hadDiskSpace() && !log.hasDiskCapacity(logBytes)) {
+            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
         }
         free -= bytes;
         familiesFree -= bytes;
@@ -256,14 +267,17 @@ final class WriteAdmissionControl {
             return;
         }
         if (!ofKeys && need > 0 && need - overdraft > familiesFree) {
-            throw LimitHitCounter.MESSAGES_MEMORY.refuses(new SynapException(
-                    ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
+            throw refusal(
+                    LimitHitCounter.MESSAGES_MEMORY,
+                    new SynapException(
+                            ErrorCode.OUT_OF_MEMORY,
+                            "queues, rooms and topics have reached memory.messages_percent_max"));
         }
         if (need > free
                 && (access.isInTransaction() || !eviction.freeMemory(need, free, spared, sparedLength, access))
                 && need > 0
                 && need - overdraft > free) {
-            throw LimitHitCounter.MEMORY.refuses(new SynapException(ErrorCode.OUT_OF_MEMORY));
+            throw refusal(LimitHitCounter.MEMORY, new SynapException(ErrorCode.OUT_OF_MEMORY));
         }
         if (overdraft > 0 && need > Math.min(free, familiesFree)) {
             budget.overdrawn(need);
@@ -284,7 +298,7 @@ final class WriteAdmissionControl {
     private void refreshUnlessDiskFull() {
         refresh();
         if (free == NOTHING) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
         }
     }
 

@@ -7,6 +7,7 @@ import static io.synap.server.data.collection.CollectionAccessor.write;
 import io.synap.engine.kv.CollectionCursor;
 import io.synap.protocol.operation.CollectionOperationWriter;
 import io.synap.protocol.operation.ValueType;
+import io.synap.server.core.node.OperationBatch;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -49,6 +50,7 @@ final class RespHashFieldTtlCommands {
             List.of(timesOr(Option.KEEPTTL), EnumSet.of(Option.NX, Option.XX), EnumSet.of(Option.FNX, Option.FXX));
 
     private final CollectionAccessor keys;
+    private final OperationBatch batch = new OperationBatch();
 
     // The current command.
     private final Set<Option> options = EnumSet.noneOf(Option.class);
@@ -287,15 +289,32 @@ final class RespHashFieldTtlCommands {
         }
         int keeps = options.contains(Option.KEEPTTL) ? CollectionOperationWriter.KEEP_DEADLINES : 0;
         CollectionOperationWriter writer = keys.writer().put(HASH, request.key(1), request.length(1), keeps);
-        write(request, KeyspaceEventType.HSET, RespHashCommands.pairs(request, first, writer));
-        if (deadline != 0) {
-            writer.expire(request.address(1), request.length(1));
+        long put = RespHashCommands.pairs(request, first, writer);
+        if (deadline == 0) {
+            write(request, KeyspaceEventType.HSET, put);
+        } else {
+            setAndExpire(request, put, first, deadline);
+        }
+        request.reply().integer(1);
+    }
+
+    /** One batch, so that the TTLs cannot be refused after the fields are stored. */
+    private void setAndExpire(RespCommandContext request, long put, int first, long deadline) {
+        request.access().ensureServing();
+        try {
+            batch.add(put);
+            batch.event(KeyspaceEventType.HSET);
+            CollectionOperationWriter writer = keys.writer().expire(request.address(1), request.length(1));
             for (int i = first; i < request.count(); i += 2) {
                 writer.member(request.address(i), request.length(i)).deadline(deadline);
             }
-            write(request, event(request, deadline), writer.end());
+            batch.add(writer.end());
+            batch.event(event(request, deadline));
+            request.access().batches().admit(batch);
+            request.access().batches().applyLocked(batch);
+        } finally {
+            batch.clear();
         }
-        request.reply().integer(1);
     }
 
     private void deadlines(RespCommandContext request, Option timeUnit) {

@@ -23,7 +23,6 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.data.stream.StreamService;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +46,6 @@ public final class KeyDumpRestorer {
     private final StreamLimits limits;
     private final int valueBytesMax;
     private final OperationBatch batch = new OperationBatch();
-    private final OperationBatch removal = new OperationBatch();
     private final CollectionOperationWriter collection = new CollectionOperationWriter();
     private final StreamService rooms;
     private final NativeByteString key = new NativeByteString();
@@ -200,8 +198,9 @@ public final class KeyDumpRestorer {
      * @throws SynapException NO_PERMISSION, LIMIT_REACHED; then nothing has changed
      */
     public void apply() {
+        StreamRoom replaced = null;
         if (room != null) {
-            StreamRoom replaced = access.shard(HashSlots.shardOf(key.address(), key.length()))
+            replaced = access.shard(HashSlots.shardOf(key.address(), key.length()))
                     .streams()
                     .find(key.address(), key.length());
             byte[] name = key.toArray();
@@ -210,13 +209,9 @@ public final class KeyDumpRestorer {
             room.ensureWithinLimits(engine, replaced);
             if (replaced != null) {
                 access.ensureServing();
-                removal.clear();
-                access.rooms()
-                        .addRemoval(removal, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
-                access.batches().applyLocked(removal);
             }
         }
-        access.batches().applyLocked(batch);
+        access.batches().applyLocked(batch, replaced);
     }
 
     /** Releases the memory. */

@@ -34,6 +34,10 @@ final class TransactionDiskFullTest {
     private final RawRespConnection client;
     private @Nullable NodePersistence persistence;
     private volatile LogCapacity capacity = LogCapacity.ENOUGH;
+    private volatile long recordBytesMax = Long.MAX_VALUE;
+
+    /** Whether the disk becomes full after the next admission of a write. */
+    private volatile boolean fills;
 
     TransactionDiskFullTest(@TempDir Path folder) throws IOException {
         server = RespTestServer.gated(engine -> withCapacity(open(folder, engine)));
@@ -58,8 +62,18 @@ final class TransactionDiskFullTest {
         return (WriteAheadLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {WriteAheadLog.class},
-                (_, method, arguments) ->
-                        method.getName().equals("capacity") ? capacity : method.invoke(log, arguments));
+                (_, method, arguments) -> switch (method.getName()) {
+                    case "capacity" -> capacity;
+                    case "hasDiskCapacity" -> hasDiskCapacity((long) arguments[0]);
+                    default -> method.invoke(log, arguments);
+                });
+    }
+
+    private boolean hasDiskCapacity(long bytes) {
+        if (fills) {
+            capacity = LogCapacity.REMOVALS_ONLY;
+        }
+        return bytes <= recordBytesMax;
     }
 
     @AfterEach
@@ -95,6 +109,38 @@ final class TransactionDiskFullTest {
             assertThat(client.reply()).isEqualTo(":1\r\n");
         }
         assertThat(client.call("RPUSH", "active", "further")).startsWith("-MISCONF");
+    }
+
+    @Test
+    void largeItemIsNotLostWhileTheDiskTakesOnlySmallRecords() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("RPUSH", "large", "x".repeat(100_000));
+        recordBytesMax = 64 << 10;
+
+        assertThat(client.call("EVAL", "return redis.call('RPUSH', 'active', redis.call('LPOP', 'large'))", "0"))
+                .isEqualTo(":1\r\n");
+        assertThat(client.call("LMOVE", "active", "large", "LEFT", "LEFT")).startsWith("-MISCONF");
+    }
+
+    @Test
+    void transactionRemovesNothingAfterARefusedMove() throws IOException {
+        assertThat(exec(client, "RENAME pending active", "DEL pending")).contains("-MISCONF");
+        assertThat(client.call("DEL", "pending")).isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void refusedRestoreKeepsTheRoomThatItWouldReplace() throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SELECT", "1");
+        client.call("XADD", "room", "1-1", "field", "value");
+        String dump = client.call("DUMP", "room");
+        String payload = dump.substring(dump.indexOf('\n') + 1, dump.length() - 2);
+        client.call("XADD", "room", "2-1", "field", "value");
+        assertThat(client.call("RESTORE", "room", "0", payload, "REPLACE")).isEqualTo("+OK\r\n");
+        fills = true;
+
+        assertThat(client.call("RESTORE", "room", "0", payload, "REPLACE")).startsWith("-MISCONF");
+        assertThat(client.call("XLEN", "room")).isEqualTo(":1\r\n");
     }
 
     @Test

@@ -7,6 +7,8 @@ import io.synap.engine.kv.EvictionPolicy;
 import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.node.DataMemoryBudget;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -104,6 +106,34 @@ final class TransactionMemoryTest {
 
         assertThat(eval("return redis.call('RPUSH', 'active', redis.call('LPOP', 'pending'))", ""))
                 .isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void transactionRemovesNothingAfterARefusedCopy() throws IOException {
+        eval("local item = ('x'):rep(ARGV[1]) for i = 1, 70 do redis.call('RPUSH', 'large', item) end", MIB);
+        leaveFree(MIB);
+
+        assertThat(exec(client, "COPY large copy", "DEL large")).contains("-OOM");
+        assertThat(client.call("DEL", "large")).isEqualTo(":1\r\n");
+    }
+
+    @Test
+    void fieldsAreNotStoredWithoutTheirTtl() throws IOException {
+        List<String> command = new ArrayList<>(List.of("HSETEX", "hash", "EX", "100", "FIELDS", "30"));
+        for (int i = 0; i < 30; i++) {
+            command.addAll(List.of(i + "f".repeat(MIB), "value"));
+        }
+        leaveFree(48 * MIB);
+
+        assertThat(client.call(command.toArray(String[]::new))).startsWith("-OOM");
+        assertThat(client.call("EXISTS", "hash")).isEqualTo(":0\r\n");
+        assertThat(exec(
+                        client,
+                        "SELECT 1",
+                        "HSETEX hash EX 100 FIELDS 2 a 1 b 2",
+                        "HSETEX hash PXAT 1 FIELDS 1 b 3",
+                        "HTTL hash FIELDS 2 a b"))
+                .isEqualTo("*4\r\n+OK\r\n:1\r\n:1\r\n*2\r\n:100\r\n:-2\r\n");
     }
 
     @Test
