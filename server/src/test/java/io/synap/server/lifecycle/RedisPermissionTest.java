@@ -357,6 +357,16 @@ class RedisPermissionTest {
     }
 
     @Test
+    void theCountOfPatternsNeedsThePermissionOnAllChannels() throws IOException {
+        try (RespClient other = client("other");
+                RespClient listener = client("listener")) {
+            assertThat(listener.call("PUBSUB", "NUMPAT")).isInstanceOf(Long.class);
+            assertThat(other.call("PUBSUB", "NUMSUB", "other")).hasToString("[other, 0]");
+            assertThat(other.call("PUBSUB", "NUMPAT")).asString().contains("NOPERM");
+        }
+    }
+
+    @Test
     void countsOfAllKeysNeedThePermissionOnAllKeys() throws IOException {
         try (RespClient other = client("other");
                 RespClient keys = client("keys")) {

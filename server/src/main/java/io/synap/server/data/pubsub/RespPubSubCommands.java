@@ -1,5 +1,7 @@
 package io.synap.server.data.pubsub;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.Glob;
 import io.synap.server.core.limit.RequestHeapBudget;
@@ -81,11 +83,10 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         reports.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
             channels(call, false);
         });
-        reports.add(
-                "NUMPAT",
-                2,
-                "Return the number of subscribed patterns.",
-                call -> call.reply().integer(hub.patternCount()));
+        reports.add("NUMPAT", 2, "Return the number of subscribed patterns.", call -> {
+            call.allowed().rights().requireAll(PermissionDomain.PUBSUB, Permission.READ);
+            call.reply().integer(hub.patternCount());
+        });
         reports.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
             subscribers(call, false);
         });
