@@ -132,7 +132,7 @@ class ClusterMembersTest {
             assertThat(members.get(third).stop()).isZero();
             writer.awaitMore(CONFIRMED);
             LOG.info("the longest pause when the leader was stopped: {} ms", writer.longestMillis());
-            assertThat(members.get(third).log()).contains("instead of this server");
+            assertThat(members.get(third).log()).contains("has given up the leadership");
             members.start(third);
         }
         members.write("b", "2");
