@@ -158,6 +158,10 @@ final class ResumableSubscription implements Feed {
                 on = null;
             }
             again = state != State.OVER && openedBefore && isTransient(reason);
+            if (!again) {
+                // No opening is in flight, so its end needs no close.
+                on = null;
+            }
         }
         if (missed) {
             feeds.forget(as);

@@ -221,10 +221,14 @@ final class ClientSubscriptionRegistryTest {
             wire.performHandshake();
             subscribed(wire);
         };
+        BlockingQueue<String> names = new LinkedBlockingQueue<>(10);
         Script expired = wire -> {
             wire.performHandshake();
             wire.fail(wire.next().id(), "CURSOR_EXPIRED");
-            wire.event(name(subscribed(wire)), "end", "1", "ROOM_NOT_FOUND");
+            String accepted = name(subscribed(wire));
+            wire.event(accepted, "end", "1", "ROOM_NOT_FOUND");
+            names.add(accepted);
+            names.add(name(wire.next()));
             wire.answerAll();
         };
         Heard heard = new Heard();
@@ -235,6 +239,10 @@ final class ClientSubscriptionRegistryTest {
             heard.tells("opened", "interrupted", "ended CURSOR_EXPIRED");
             var _ = client.open(ROOM, other);
             other.tells("opened", "ended ROOM_NOT_FOUND");
+            String accepted = names.take();
+            assertThat(names.take())
+                    .as("only the accepted subscription is closed")
+                    .isEqualTo(accepted);
         }
         assertThat(heard.words).isEmpty();
         assertThat(other.words).isEmpty();
