@@ -140,16 +140,15 @@ public final class ShardHistory {
 
     /**
      * Copies the sealed fields that a group's read or claim will deliver, so that no miss can occur while it changes the state. Call it
-     * directly before the operation is applied, under the same lock and with the same time. Without it, the sink receives outlines. Other
-     * operations are ignored.
+     * directly before the operation is applied, under the same lock and with the same time. Without it, the sink receives outlines. The
+     * operation must be one that {@linkplain OperationType#deliversEvents delivers events}.
      *
      * <p>It lowers the count in the encoded operation if about as much is cached as a miss asks for. A claim by ids has no count, and needs all of its events.
      *
      * @throws RunCacheMissException if fields must be loaded first; nothing has changed
      */
     public void stage(long operation, long now) {
-        byte type = EncodedOperation.type(operation);
-        if (!OperationType.deliversEvents(type) || table.references.isEmpty()) {
+        if (table.references.isEmpty()) {
             return;
         }
         table.fields.unstage();
@@ -161,7 +160,8 @@ public final class ShardHistory {
         SharedConsumerGroup group =
                 groups == null ? null : groups.find(body.of(operation).bytes(), body.bytesLength());
         if (groups != null && group != null && (group.room.runs != null || groups.keepsEvents())) {
-            new GroupDeliveryStager(table.fields, group, body).stage(type, Math.max(now, shardTime.getAsLong()));
+            new GroupDeliveryStager(table.fields, group, body)
+                    .stage(EncodedOperation.type(operation), Math.max(now, shardTime.getAsLong()));
         }
     }
 }

@@ -6,6 +6,7 @@ import io.synap.engine.RandomTestSeed;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.protocol.operation.Bytes;
+import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.SharedGroupOperation;
@@ -189,7 +190,11 @@ final class SealedRoomComparisonTest {
             Operation operation = given instanceof StreamOperation.Remove remove ? sparingTheLast(remove) : given;
             byte[] bytes = SealedRoomFixture.encoded(operation);
             var _ = sealed.store.loading(() -> {
-                SealedRoomFixture.with(bytes, address -> sealed.history.stage(address, general.now));
+                SealedRoomFixture.with(bytes, address -> {
+                    if (OperationType.deliversEvents(EncodedOperation.type(address))) {
+                        sealed.history.stage(address, general.now);
+                    }
+                });
                 return true;
             });
             assertThat(bytes).isEqualTo(SealedRoomFixture.encoded(operation));
