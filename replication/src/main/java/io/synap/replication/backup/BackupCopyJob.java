@@ -24,15 +24,29 @@ import io.synap.replication.tiering.RunFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /** Copies the files of a manifest into an empty directory and verifies them. Confined to one thread. */
 final class BackupCopyJob {
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private interface StepRunner {
+        void run(Path file, Step step) throws IOException;
+    }
+
     /** Further files that the next start needs. */
     private static final List<String> EXTRA_FILES =
             List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredRunsFile.NAME);
@@ -85,12 +99,48 @@ final class BackupCopyJob {
      * it must not prevent every backup of the other data.
      */
     void copyHistory(Predicate<RunId> needed) throws IOException {
-        Set<RunId> present = new LinkedHashSet<>(sourceRuns.list());
+        copyHistory(needed, (_, step) -> step.run());
+    }
+
+    /** As above, but it fails if one file takes longer than the timeout. A thread waits for the disk then, and does nothing more. */
+    void copyHistory(Predicate<RunId> needed, Duration timeout) throws IOException {
+        ExecutorService thread = Executors.newSingleThreadExecutor(
+                Thread.ofPlatform().name("synap-backup-history").daemon().factory());
+        try {
+            copyHistory(needed, (file, step) -> await(thread, step, file, timeout));
+        } finally {
+            thread.shutdownNow();
+        }
+    }
+
+    private static void await(ExecutorService thread, Step step, Path file, Duration timeout) throws IOException {
+        try {
+            var _ = thread.submit(() -> {
+                        step.run();
+                        return true;
+                    })
+                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new IOException(
+                    "%s was not copied within %d s, because a disk does not respond; repeat the backup when it does"
+                            .formatted(file, timeout.toSeconds()),
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted during a backup", e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException ofDisk ? ofDisk : new IOException(e.getCause());
+        }
+    }
+
+    private void copyHistory(Predicate<RunId> needed, StepRunner runner) throws IOException {
+        Set<RunId> present = new LinkedHashSet<>();
+        runner.run(sourceRuns.path(), () -> present.addAll(sourceRuns.list()));
         present.removeIf(needed.negate());
         if (!present.isEmpty()) {
             files.createDirectories(targetRuns.path());
             for (RunId run : present) {
-                copyRun(run);
+                runner.run(sourceRuns.path(run), () -> copyRun(run));
             }
             targetRuns.sync();
         }

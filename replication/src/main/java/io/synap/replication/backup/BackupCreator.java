@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -34,10 +35,18 @@ public final class BackupCreator {
     /** @param runs what the copied snapshot and log can refer to */
     private record Copied(StorageManifest manifest, Set<RunId> runs) {}
 
+    private static final Duration HISTORY_FILE_TIMEOUT = Duration.ofMinutes(1);
+
     private BackupCreator() {}
 
     /** Backs up a running server. It takes a new snapshot first, and waits for it. */
     public static BackupReport create(NodePersistence persistence, FileStore files, Path target) throws IOException {
+        return create(persistence, files, target, HISTORY_FILE_TIMEOUT);
+    }
+
+    /** As above, with the time that the copy of one history file can take. */
+    public static BackupReport create(NodePersistence persistence, FileStore files, Path target, Duration fileTimeout)
+            throws IOException {
         await(persistence.snapshots().snapshotNow());
         BackupCopyJob job = new BackupCopyJob(files, persistence.directory(), target);
         // One at a time: another backup into the same folder would take this one for an interrupted one.
@@ -46,7 +55,7 @@ public final class BackupCreator {
                 // Nothing is deleted between snapshots, so the files in the manifest stay.
                 Copied copied = await(persistence.snapshots().between(() -> copyRunning(persistence, job)));
                 // This can take hours, so snapshots continue meanwhile.
-                job.copyHistory(copied.runs()::contains);
+                job.copyHistory(copied.runs()::contains, fileTimeout);
                 return job.finish(copied.manifest());
             }
         }

@@ -358,7 +358,7 @@ public final class FileRunStore implements RunStore, AutoCloseable {
      * Waits until the runs that a written snapshot can name are durable. If their disk fails or does not respond, the snapshot gets their
      * content instead.
      *
-     * @throws IOException if that affects a reseal, whose content is on that disk, or if the caller has stopped
+     * @throws IOException if that affects a reseal whose source cannot be read either, or if the caller has stopped
      */
     public void awaitDurable(long ticket, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
         table.imagesWritten();
@@ -376,22 +376,23 @@ public final class FileRunStore implements RunStore, AutoCloseable {
                 LOG.warn("the snapshot includes the sealed events that have no file: {}", unwritten.getMessage());
                 waits = false;
             }
-            if (!copyContent(run.id, snapshot)) {
+            if (!copyContent(run.id, stopped, snapshot)) {
                 awaitWritten(run, stopped);
             }
         }
         folder.writeRequired(table.required());
     }
 
-    /** Returns false if the content is not in memory. */
-    private boolean copyContent(RunId id, ContentSink sink) throws IOException {
+    /** Returns false if the run is written already, or its content cannot be read. */
+    private boolean copyContent(RunId id, BooleanSupplier stopped, ContentSink sink) throws IOException {
         StoredRun run = table.pin(id);
         try {
             RunBufferPool.Buffer content = run.content;
             if (content != null) {
                 sink.run(id, content.address(), run.length);
+                return true;
             }
-            return content != null;
+            return run.source != null && new ResealReader(table, loader, stopped).copy(run, sink);
         } finally {
             table.unpin(run);
         }

@@ -143,6 +143,15 @@ final class RunTable {
         }
     }
 
+    /** The ranges that are erased in a pinned run, but which {@link #read} can find in its sources. */
+    synchronized List<RunRange> erased(StoredRun run) {
+        List<RunRange> erased = new ArrayList<>();
+        for (StoredRun each = run; each != null; each = each.source) {
+            erased.addAll(each.erased);
+        }
+        return erased;
+    }
+
     synchronized StoredRun pin(RunId id) {
         StoredRun run = run(id);
         run.pins++;

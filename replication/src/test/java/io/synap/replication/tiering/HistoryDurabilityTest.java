@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.tiering.RunId;
 import io.synap.protocol.tiering.RunStore;
+import io.synap.replication.DataDirectory;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileStore;
 import io.synap.replication.files.SimulatedFileStore;
@@ -25,6 +26,8 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** History files exist as long as a start can need them, and not much longer. */
 class HistoryDurabilityTest {
@@ -293,16 +296,71 @@ class HistoryDurabilityTest {
     }
 
     @Test
-    void aResealThatCannotBeWrittenPreventsSnapshots() throws IOException {
+    void snapshotsContainTheResealsThatCannotBeWrittenWithoutTheErasedEvents() throws IOException {
+        HistoryNode node = new HistoryNode(files, 1);
+        node.appendRun();
+        node.settle();
+        files.fillUpFor(file -> file.startsWith(folder.path()));
+        node.appendRun();
+        List<Long> erased = List.of(2L, 20L, RUN_EVENTS + 2L);
+        for (long id : erased) {
+            node.remove(id);
+            assertThat(node.reseal()).isNotNull();
+        }
+
+        node.idle(Duration.ofMinutes(70), Duration.ofMinutes(10));
+        node.snapshot();
+
+        Path snapshot = newestSnapshot(node).path(DIRECTORY);
+        assertThat(node.persistence.snapshots().failures()).isZero();
+        for (long id : erased) {
+            assertThat(filesWith(HistoryNode.marker(id))).doesNotContain(snapshot);
+        }
+        files.cutPower();
+        node.abandon();
+        files.restorePower(new Random(1));
+        for (RunId source : folder.list()) {
+            files.delete(folder.path(source));
+        }
+        try (HistoryNode restarted = new HistoryNode(files, 2)) {
+            assertThat(restarted.persistence.recovery().replayed()).isZero();
+            assertThat(restarted.ids()).hasSize(2 * RUN_EVENTS - 3).doesNotContainAnyElementsOf(erased);
+        }
+    }
+
+    @Test
+    void aResealThatCanNeitherBeWrittenNorReadPreventsSnapshots() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            node.appendRun();
+            RunId source = node.appendRun();
             node.settle();
+            files.flip(folder.path(source), 8 * (files.size(folder.path(source)) - 1000));
             files.fillUpFor(file -> file.startsWith(folder.path()));
-            node.appendRun();
             node.remove(2);
             RunId resealed = node.reseal();
 
             assertThatThrownBy(node::snapshot).hasMessageContainingAll(String.valueOf(resealed), "No space");
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+    void aBackupFailsIfTheHistoryDiskHangsAndCanBeRepeated() throws IOException {
+        Path backup = Path.of("/backup");
+        CountDownLatch resumed = new CountDownLatch(1);
+        try (HistoryNode node = new HistoryNode(hangingDisk("link", new CountDownLatch(1), resumed), 1)) {
+            node.appendRun();
+
+            assertThatThrownBy(() -> node.backup(backup, Duration.ofMillis(100)))
+                    .hasMessageContainingAll(folder.path().toString(), "does not respond");
+
+            assertThat(files.list(backup)).contains(DataDirectory.UNFINISHED);
+            resumed.countDown();
+            assertThat(node.backup(backup).warnings()).isEmpty();
+        } finally {
+            resumed.countDown();
+        }
+        try (HistoryNode restored = new HistoryNode(files, backup, true, 2)) {
+            assertThat(restored.ids()).hasSize(RUN_EVENTS);
         }
     }
 
@@ -329,7 +387,7 @@ class HistoryDurabilityTest {
     void aHangingHistoryDiskStopsNeitherTheLogNorTheShutdown() throws IOException {
         CountDownLatch hanging = new CountDownLatch(1);
         CountDownLatch resumed = new CountDownLatch(1);
-        FileStore disk = hangingDisk(hanging, resumed);
+        FileStore disk = hangingDisk("create", hanging, resumed);
         try {
             try (HistoryNode node = new HistoryNode(disk, DIRECTORY, false, 1)) {
                 node.appendRun();
@@ -355,7 +413,8 @@ class HistoryDurabilityTest {
     void snapshotsTrimTheLogWhileTheHistoryDiskHangs() throws IOException {
         CountDownLatch resumed = new CountDownLatch(1);
         try {
-            try (HistoryNode node = new HistoryNode(hangingDisk(new CountDownLatch(1), resumed), DIRECTORY, false, 1)) {
+            try (HistoryNode node =
+                    new HistoryNode(hangingDisk("create", new CountDownLatch(1), resumed), DIRECTORY, false, 1)) {
                 node.appendRun();
                 node.appendRun();
                 node.snapshot();
@@ -371,11 +430,11 @@ class HistoryDurabilityTest {
         }
     }
 
-    /** The creation of a history file waits until the disk is resumed. */
-    private FileStore hangingDisk(CountDownLatch hanging, CountDownLatch resumed) {
+    /** This call on a history file waits until the disk is resumed. */
+    private FileStore hangingDisk(String call, CountDownLatch hanging, CountDownLatch resumed) {
         return (FileStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {FileStore.class}, (_, method, arguments) -> {
-                    if (method.getName().equals("create") && ((Path) arguments[0]).startsWith(folder.path())) {
+                    if (method.getName().equals(call) && ((Path) arguments[0]).startsWith(folder.path())) {
                         hanging.countDown();
                         resumed.await();
                     }

@@ -211,7 +211,12 @@ final class HistoryNode implements AutoCloseable {
     }
 
     BackupReport backup(Path target) throws IOException {
-        FutureTask<BackupReport> backup = new FutureTask<>(() -> BackupCreator.create(persistence, files, target));
+        return backup(target, Duration.ofMinutes(1));
+    }
+
+    BackupReport backup(Path target, Duration fileTimeout) throws IOException {
+        FutureTask<BackupReport> backup =
+                new FutureTask<>(() -> BackupCreator.create(persistence, files, target, fileTimeout));
         Thread.ofPlatform().start(backup);
         return await(backup);
     }
