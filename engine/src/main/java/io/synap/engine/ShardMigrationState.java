@@ -104,7 +104,7 @@ final class ShardMigrationState {
     private void place(ShardPlacement next) {
         // Whoever finds that the shard is not served asks the placement why.
         placement = next;
-        shard.served = next.state() == ShardPlacement.State.SERVED && !isFenced;
+        shard.served = next.state() == ShardPlacement.State.SERVED && !isFenced && !next.isSuperseded();
     }
 
     void fence(boolean fenced) {

@@ -67,8 +67,9 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         shard(index).moves.fence(isFenced);
     }
 
+    /** A superseded shard is fenced on all members. */
     public boolean isFenced(int index) {
-        return shard(index).moves.isFenced;
+        return shard(index).moves.isFenced || shard(index).placement().isSuperseded();
     }
 
     /**

@@ -34,6 +34,8 @@ final class ShardingCliCommands {
             "--down GROUP",
             "down",
             "A group that will return. A restored group stops waiting for it, and takes over no shard.");
+    private static final CliParameter<Boolean> DISCARD = CliParameter.flag(
+            "--discard", "discard", "Only remove the group's copies of shards that others have taken over.");
 
     private ShardingCliCommands() {}
 
@@ -55,21 +57,32 @@ final class ShardingCliCommands {
         cluster.command("move", "Migrate a shard to another shard group, online.", SHARD, GROUP)
                 .runs(ShardingCliCommands::move);
         RebalanceCliCommand.addTo(cluster);
-        cluster.command("take-over", "Assign lost shards to a shard group. They are empty then.", GROUP, LOST, DOWN)
+        cluster.command(
+                        "take-over",
+                        "Assign lost shards to a shard group. They are empty then.",
+                        GROUP,
+                        LOST,
+                        DOWN,
+                        DISCARD)
                 .with(ConfirmationPrompt.YES)
                 .runs(ShardingCliCommands::takeOver);
     }
 
     /** Asks only on a terminal, because released versions let scripts run it without {@code --yes}. */
     private static int takeOver(CliInvocation run) throws Exception {
-        String question = run.has(DOWN)
-                ? "Serve without these groups? Writes to a shard that had migrated to them are lost when they return."
-                : "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
-                        + " serve them?";
+        boolean discards = run.has(DISCARD);
+        String question = discards
+                ? "Remove the data that group " + run.get(GROUP) + " has of shards that others have taken over?"
+                : run.has(DOWN)
+                        ? "Serve without these groups? Writes to a shard that had migrated to them are lost when they"
+                                + " return."
+                        : "Give up the data of all shards that no running group has, and let group " + run.get(GROUP)
+                                + " serve them?";
         if (ConfirmationPrompt.canAsk(run) && !ConfirmationPrompt.isConfirmed(run, question)) {
             return ExitCodes.NEGATIVE;
         }
-        return done(result -> "shards taken over: " + result.get("shards").integer())
+        return done(result -> (discards ? "shards discarded: " : "shards taken over: ")
+                        + result.get("shards").integer())
                 .print(run, run.call("cluster.take_over"));
     }
 

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * Where a shard is served, as far as one group of a cluster has recorded it. Immutable.
  *
- * @param group the group that has the shard, or gets it from this one; 0 if it is served here
+ * @param group the group that has the shard, or gets it from this one; 0 if it is served here, see {@link #isSuperseded}
  * @param moves how often the shard has moved until then; of two records the one with more moves counts
  */
 public record ShardPlacement(State state, int group, long moves) {
@@ -13,8 +13,16 @@ public record ShardPlacement(State state, int group, long moves) {
     /** A shard that has never moved. */
     public static final ShardPlacement FIRST = new ShardPlacement(State.SERVED, 0, 0);
 
+    /**
+     * Whether another group has the shard after a take-over. The copy here can have writes that the other one lacks, so it is kept, but no
+     * client uses it.
+     */
+    public boolean isSuperseded() {
+        return state == State.SERVED && group != 0;
+    }
+
     public enum State {
-        /** Clients use it here. */
+        /** Clients use it here, unless it is superseded. */
         SERVED(0),
         /** It does not change any more. Its data stays until the other group confirms that it has everything. */
         LEAVING(1),

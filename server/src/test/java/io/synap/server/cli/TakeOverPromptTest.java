@@ -22,6 +22,7 @@ final class TakeOverPromptTest {
                     .contains("group 1 serve them? [y/N]", "exit 1")
                     .doesNotContain("error");
             assertThat(cli.printed("cluster take-over 1", "y\n")).contains("[y/N]", "error");
+            assertThat(cli.printed("cluster take-over 1 --discard", "n\n")).contains("Remove the data that group 1");
         } finally {
             server.close();
         }

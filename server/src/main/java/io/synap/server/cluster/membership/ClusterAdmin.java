@@ -223,6 +223,11 @@ public final class ClusterAdmin {
         return runAsync(() -> groups.stopWaiting(restored, down));
     }
 
+    /** See {@link ShardGroupAdmin#discard}. */
+    public CompletionStage<Integer> discard(int group) {
+        return runAsync(() -> groups.discard(group));
+    }
+
     /** See {@link ShardGroupAdmin#move}. */
     public CompletionStage<Boolean> move(int shard, int to) {
         return runAsync(() -> groups.move(shard, to));

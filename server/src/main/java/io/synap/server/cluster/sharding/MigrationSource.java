@@ -19,6 +19,7 @@ import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -108,10 +109,17 @@ final class MigrationSource {
         // What follows relies on what the group has committed, not on what only this node has executed.
         writer.commit(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
         level = node.featureLevel().inUse();
-        step = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
+        DataInputStream begun = begin(leaving.moves() - 1, isLeaving, shard.usedBytes());
+        step = begun.readLong();
         if (step == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
             throw new RpcRefusedException("group " + to + " knows of later moves of shard " + index
                     + "; one of the groups has the data of an earlier time");
+        }
+        if (step == MigrationTarget.ALREADY_MIGRATED
+                && begun.available() > 0
+                && MigrationTarget.isAfterTakeOver(begun.readLong(), leaving)) {
+            writer.supersede(index, leaving, to);
+            return;
         }
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
@@ -144,17 +152,16 @@ final class MigrationSource {
         }
     }
 
-    private long begin(long moves, boolean isLeaving, long bytes) throws IOException {
+    private DataInputStream begin(long moves, boolean isLeaving, long bytes) throws IOException {
         return target.call(MigrationTarget.BEGIN, out -> {
-                    out.writeInt(index);
-                    out.writeInt(node.groups().self());
-                    out.writeLong(moves);
-                    out.writeBoolean(isLeaving);
-                    out.writeLong(bytes);
-                    out.writeLong(node.time().now());
-                    out.writeInt(level);
-                })
-                .readLong();
+            out.writeInt(index);
+            out.writeInt(node.groups().self());
+            out.writeLong(moves);
+            out.writeBoolean(isLeaving);
+            out.writeLong(bytes);
+            out.writeLong(node.time().now());
+            out.writeInt(level);
+        });
     }
 
     private void sendWhileServed(ShardPlacement first, ShardPlacement leaving)

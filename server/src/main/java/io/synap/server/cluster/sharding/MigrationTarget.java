@@ -13,6 +13,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -32,11 +33,12 @@ final class MigrationTarget {
     static final String HOLD = "hold history files";
 
     static final String TAKE_OVER = "take over shards";
+    static final String DISCARD = "discard superseded shards";
 
     /** A shard that is taken over counts as moved at least so much more often than any group knows. */
-    static final long TAKEN_OVER_MOVES = 1 << 16;
+    private static final long TAKEN_OVER_MOVES = 1 << 16;
 
-    /** The response to {@link #BEGIN} if this group has got the shard before. */
+    /** The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, except from earlier versions. */
     static final long ALREADY_MIGRATED = -1;
 
     /** Action after a chunk. */
@@ -85,16 +87,24 @@ final class MigrationTarget {
         }
         lastRequestNanos.set(index, System.nanoTime());
         long[] step = {ALREADY_MIGRATED};
+        long[] moves = new long[1];
         writer.commit(1L << index, operations -> {
+            moves[0] = shard.placement().moves();
             if (shard.placement().moves() <= arriving.moves()) {
                 if (shard.placement().state() == State.SERVED) {
-                    throw new RpcRefusedException("group " + node.groups().self() + " serves shard " + index + " too");
+                    throw new RpcRefusedException(
+                            shard.placement().isSuperseded()
+                                    ? node.groups().describeSuperseded(index)
+                                    : "group " + node.groups().self() + " serves shard " + index + " too");
                 }
                 operations.execute(index, new ShardControlOperation.Place(arriving));
                 step[0] = shard.moveStep();
             }
         });
-        return out -> out.writeLong(step[0]);
+        return out -> {
+            out.writeLong(step[0]);
+            out.writeLong(moves[0]);
+        };
     }
 
     private void ensureFits(long bytes, long time, int level) throws IOException {
@@ -180,6 +190,11 @@ final class MigrationTarget {
         return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
     }
 
+    /** Whether a take-over lies between a placement and another group's number of moves. Then that group can lack the data. */
+    static boolean isAfterTakeOver(long moves, ShardPlacement own) {
+        return moves - own.moves() >= TAKEN_OVER_MOVES;
+    }
+
     /**
      * Serves shards without their data. A fenced shard keeps its data and counts as taken over too: a lost group can have got it since the
      * backup, and its return must not remove the writes from here on.
@@ -208,6 +223,20 @@ final class MigrationTarget {
         LOG.warn("this group has taken over {} shards without their data", emptied[0]);
         fence.settle(lost);
         return Body.NONE;
+    }
+
+    /** Removes the superseded shards, and answers their number. */
+    Body discard() throws IOException, InterruptedException {
+        List<Integer> removed = new ArrayList<>();
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            ShardPlacement current = node.engine().shard(index).placement();
+            if (current.isSuperseded()) {
+                writer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                removed.add(index);
+            }
+        }
+        LOG.warn("this group has discarded its copies of the shards {}", removed);
+        return out -> out.writeInt(removed.size());
     }
 
     /** Removes the copies that nobody continues. The other group still has these shards, and can begin again. */

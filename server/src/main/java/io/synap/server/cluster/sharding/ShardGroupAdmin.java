@@ -186,6 +186,14 @@ public final class ShardGroupAdmin {
         return 0;
     }
 
+    /** Removes a group's copies of the shards that others have after a take-over; returns their number. */
+    public int discard(int group) throws IOException {
+        try (ShardLeaderClient client = clients.of(known(group))) {
+            return client.call(MigrationTarget.DISCARD, ShardLeaderClient.Body.NONE)
+                    .readInt();
+        }
+    }
+
     private void call(int receiver, String kind, long shards, List<Integer> lost) throws IOException {
         try (ShardLeaderClient client = clients.of(receiver)) {
             var _ = client.call(kind, out -> {

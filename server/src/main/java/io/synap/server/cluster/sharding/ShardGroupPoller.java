@@ -127,16 +127,12 @@ final class ShardGroupPoller {
     /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */
     private void dropIfStale(int shard, long moves) throws IOException, InterruptedException {
         ShardPlacement own = node.engine().shard(shard).placement();
-        if (own.state() != State.SERVED || own.moves() >= moves) {
+        if (own.state() != State.SERVED || own.isSuperseded() || own.moves() >= moves) {
             return;
         }
-        if (moves - own.moves() >= MigrationTarget.TAKEN_OVER_MOVES) {
-            // Only a leader that the members still follow knows this for certain.
-            writer.commit(1L << shard, operations -> {});
-            throw node.fault(new IOException("group " + group + " has taken over shard " + shard
-                    + " without the data that this group has, or has got it after a take-over. Nothing was removed."
-                    + " Back this folder up; then restore a backup from after the take-over, or start with an empty"
-                    + " folder"));
+        if (MigrationTarget.isAfterTakeOver(moves, own)) {
+            writer.supersede(shard, own, group);
+            return;
         }
         writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));
         LOG.warn(

@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Executes migration operations on the leader, and waits for their commit. Thread-safe; not for event loops. */
 final class ShardMigrationCommitter {
@@ -34,6 +36,7 @@ final class ShardMigrationCommitter {
     /** The most that one change logs. */
     static final int CHUNK_BYTES_MAX = 512 << 10;
 
+    private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationCommitter.class);
     private static final int OVERHEAD_BYTES = 8 << 10;
     private static final long COMMIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long CHECK_MILLIS = 100;
@@ -75,6 +78,12 @@ final class ShardMigrationCommitter {
             }
             operations.execute(shard, new ShardControlOperation.Place(to));
         });
+    }
+
+    /** See {@link ShardPlacement#isSuperseded}. */
+    void supersede(int shard, ShardPlacement from, int byGroup) throws IOException, InterruptedException {
+        setPlacement(shard, from, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, from.moves()));
+        LOG.error("{}", node.groups().describeSuperseded(shard));
     }
 
     /** Returns when a majority has all that was executed until now. */

@@ -94,6 +94,9 @@ final class ShardMigrationScheduler {
         if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
             return null;
         }
+        if (current.isSuperseded()) {
+            throw new RpcRefusedException(node.groups().describeSuperseded(shard));
+        }
         Attempt last = attempt;
         // A repeated request gets the result of the move that is running, or the error of the one that failed.
         if (last != null

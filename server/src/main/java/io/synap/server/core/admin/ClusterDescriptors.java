@@ -34,6 +34,8 @@ public final class ClusterDescriptors {
             "down",
             JsonType.INTEGER,
             "Groups that will return. A restored group stops waiting for them, and takes over no shard.");
+    static final Field DISCARD =
+            flag("discard", "Only remove the group's copies of shards that others have taken over.");
     static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups that shall have no shards.");
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
@@ -199,8 +201,8 @@ public final class ClusterDescriptors {
             .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
-            .takes(GROUP, optional(LOST, DOWN))
-            .answers(integer("shards", "The number of shards that were taken over."))
+            .takes(GROUP, optional(LOST, DOWN, DISCARD))
+            .answers(integer("shards", "The number of shards that were taken over or discarded."))
             .at(CommandRoute.post("/api/v1/cluster/take-over"));
     static final CommandSpec REPLICATION_INFO = ALL.other(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")

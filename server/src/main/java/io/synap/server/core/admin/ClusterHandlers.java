@@ -103,10 +103,15 @@ final class ClusterHandlers {
                     ErrorCode.INVALID_ARGUMENT,
                     "lost and down exclude each other; name all as down until those return");
         }
+        boolean discards = call.payload().flag(ClusterDescriptors.DISCARD.name());
+        if (discards && !(lost.isEmpty() && down.isEmpty())) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "discard and a list of groups exclude each other");
+        }
+        ClusterAdmin cluster = admin.cluster();
         call.await(
-                down.isEmpty()
-                        ? admin.cluster().takeOver(group, lost)
-                        : admin.cluster().stopWaiting(group, down),
+                discards
+                        ? cluster.discard(group)
+                        : down.isEmpty() ? cluster.takeOver(group, lost) : cluster.stopWaiting(group, down),
                 count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 

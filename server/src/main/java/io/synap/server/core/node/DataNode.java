@@ -313,7 +313,8 @@ public final class DataNode {
             servingListeners.stream()
                     .filter(each -> each.shard() == shard)
                     .forEach(each -> each.action().run());
-            if (shards[shard].placement().state() == ShardPlacement.State.AWAY) {
+            ShardPlacement placement = shards[shard].placement();
+            if (placement.state() == ShardPlacement.State.AWAY || placement.isSuperseded()) {
                 // Their next attempt tells them where it is.
                 waiters.wakeAll(shard);
             }

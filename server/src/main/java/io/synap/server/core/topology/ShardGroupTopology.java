@@ -273,9 +273,13 @@ public final class ShardGroupTopology {
         boolean apart = false;
         for (long rest = shards; rest != 0; rest &= rest - 1) {
             int shard = Long.numberOfTrailingZeros(rest);
-            State state = engine.shard(shard).placement().state();
+            ShardPlacement placement = engine.shard(shard).placement();
+            State state = placement.state();
             if (state == State.LEAVING) {
                 return ShardNotServedException.moving(shard);
+            }
+            if (placement.isSuperseded()) {
+                return new ShardNotServedException(shard, ErrorCode.SHARD_MOVING, describeSuperseded(shard));
             }
             if (state == State.SERVED && engine.isFenced(shard)) {
                 return new ShardNotServedException(
@@ -292,6 +296,14 @@ public final class ShardGroupTopology {
             return null;
         }
         return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
+    }
+
+    /** Why a superseded shard is not served, and what an operator can do. */
+    public String describeSuperseded(int shard) {
+        return "group %d has got shard %d after a take-over, so group %d does not serve its own copy."
+                        .formatted(engine.shard(shard).placement().group(), shard, self)
+                + " Restore a backup from after the take-over; or back this group up, and remove the copy with"
+                + " './synap cluster take-over " + self + " --discard'";
     }
 
     private SynapException moved(int shard, int owner, int slot) {

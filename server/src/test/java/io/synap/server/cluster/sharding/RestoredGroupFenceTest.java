@@ -2,8 +2,10 @@ package io.synap.server.cluster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.synap.engine.Shard;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
+import io.synap.protocol.state.ShardPlacement.State;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.files.DiskFileStore;
@@ -11,6 +13,7 @@ import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -109,11 +112,8 @@ class RestoredGroupFenceTest {
         startRestored(false);
         groups.start(2);
 
-        Eventually.untilAskingRarely(
-                () -> groups.server(2).failed() || !"again".equals(groups.call(1, "GET", "{left}key")));
+        assertKeptButRefused(2, "left");
         assertThat(groups.call(1, "GET", "{left}key")).isEqualTo("again");
-        assertThat(groups.node(2).failure()).hasMessageContaining("has taken over");
-        groups.stopFailed(2);
     }
 
     @Test
@@ -149,26 +149,75 @@ class RestoredGroupFenceTest {
         Eventually.untilAskingRarely(() -> "OK".equals(groups.call(2, "SET", "{left}key", "again")));
         groups.start(3);
 
-        Eventually.untilAskingRarely(
-                () -> groups.server(3).failed() || !"again".equals(groups.call(2, "GET", "{left}key")));
+        assertKeptButRefused(3, "left");
         assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("again");
-        groups.stopFailed(3);
     }
 
     @Test
-    void backupFromBeforeATakeOverStopsAndSaysWhatToRestore() throws IOException {
+    void backupFromBeforeATakeOverRefusesItsOlderCopyUntilThatIsDiscarded() throws IOException {
+        restoreFolder("backup", "again");
         restore(3, 3);
         Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
         groups.move("{stayed}", 2);
+        groups.call(2, "SET", "{stayed}key", "later");
         groups.stop(1);
-        restoreFolder("backup", "again");
 
         groups.start(1, "persistence.dir=" + folder.resolve("again"), "cluster.keep_data=true");
 
-        Eventually.until(() -> groups.server(1).failed());
-        Throwable failure = groups.node(1).failure();
-        groups.stopFailed(1);
-        assertThat(failure).hasMessageContaining("restore a backup from after the take-over");
+        assertKeptButRefused(1, "stayed");
+        Eventually.untilAskingRarely(() -> takeOver("\"lost\":[3]").startsWith("200"));
+        assertThat(groups.call(1, "GETSET", "{left}key", "again")).isEqualTo("old");
+
+        groups.stop(2);
+        groups.stop(1);
+        groups.start(1, "persistence.dir=" + folder.resolve("again"));
+        groups.awaitLeader(1);
+        assertThat(groups.call(1, "GET", "{left}key")).isEqualTo("again");
+        assertThat(groups.call(1, "SET", "{stayed}key", "lost")).asString().contains("take-over 1 --discard");
+
+        groups.start(2);
+        groups.awaitLeader(2);
+        assertThat(takeOver("\"discard\":true,\"lost\":[3]")).contains("exclude each other");
+        assertThat(takeOver("\"discard\":true")).isEqualTo("200 {\"shards\":1}");
+        Eventually.untilAskingRarely(
+                () -> String.valueOf(groups.call(1, "GET", "{stayed}key")).contains("MOVED"));
+        groups.move("{stayed}", 1);
+        assertThat(groups.call(1, "MGET", "{stayed}key")).isEqualTo(List.of("later"));
+        assertThat(groups.call(1, "GET", "{left}key")).isEqualTo("again");
+    }
+
+    @Test
+    void lostGroupKeepsAShardThatWasLeavingForTheGroupThatTookItOver() throws Exception {
+        int shard = ShardGroupCluster.shardOf("left");
+        groups.move("{left}", 2);
+        groups.stop(1);
+        new ShardMigrationCommitter(groups.node(2))
+                .setPlacement(shard, new ShardPlacement(State.SERVED, 0, 1), new ShardPlacement(State.LEAVING, 1, 2));
+        groups.stop(2);
+        groups.start(1);
+        groups.awaitLeader(1);
+        assertThat(takeOver("\"lost\":[2]")).isEqualTo("200 {\"shards\":1}");
+
+        groups.start(2);
+
+        assertKeptButRefused(2, "left");
+
+        groups.stop(1);
+        assertThat(groups.post(2, "/cluster/take-over", "{\"group\":2,\"lost\":[1]}"))
+                .startsWith("200");
+        assertThat(groups.call(2, "GET", "{left}key")).isEqualTo("old");
+    }
+
+    private void assertKeptButRefused(int group, String tag) {
+        Shard shard = groups.node(group).engine().shard(ShardGroupCluster.shardOf(tag));
+        Eventually.until(() -> groups.server(group).failed()
+                || (shard.placement().state() != State.LEAVING
+                        && shard.placement().group() != 0));
+        assertThat(groups.node(group).failure()).isNull();
+        assertThat(shard.keyCount()).isOne();
+        assertThat(groups.call(group, "SET", "{" + tag + "}key", "lost"))
+                .asString()
+                .contains("TRYAGAIN", "after a take-over", "take-over " + group + " --discard");
     }
 
     @Test

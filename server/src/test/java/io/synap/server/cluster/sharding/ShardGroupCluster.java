@@ -131,10 +131,6 @@ public class ShardGroupCluster implements AutoCloseable {
         }
     }
 
-    void stopFailed(int group) {
-        var _ = Objects.requireNonNull(servers.getAndSet(group - 1, null)).close();
-    }
-
     public SynapServer server(int group) {
         return Objects.requireNonNull(servers.get(group - 1));
     }
