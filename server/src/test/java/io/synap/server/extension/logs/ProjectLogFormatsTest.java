@@ -135,6 +135,20 @@ class ProjectLogFormatsTest {
     }
 
     @Test
+    void fieldIsJoinedOnlyOnce() {
+        String preview = path(project) + "/format-preview";
+        String draft = "{\"fields\":{\"message\":\"NAMES\"},\"sample\":\"{\\\"a\\\":\\\"x\\\",\\\"b\\\":\\\"y\\\"}\"}";
+        assertThat(server.post(preview, draft.replace("NAMES", "a+b"))
+                        .ok()
+                        .at("/entries/0/message")
+                        .asText())
+                .isEqualTo("x y");
+        assertThat(server.post(preview, draft.replace("NAMES", "a+b+a?")).toString())
+                .startsWith("400")
+                .contains("'a' twice");
+    }
+
+    @Test
     @Tag("nightly")
     void formatOutlastsTheLeader(@TempDir Path folder) throws IOException {
         List<LogServerFixture> members = new ArrayList<>(LogServerFixture.cluster(folder, 3));
