@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  */
 public final class BoundedRegexCompiler {
     /** The size of all expressions times the characters that one of them reads in a text: a few seconds at worst. */
-    private static final long WORK_MAX = 200_000_000;
+    public static final long WORK_MAX = 200_000_000;
 
     /** Reading a character takes time even for the smallest expression. */
     private static final int READ_SIZE = 50;

@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.text.SnakeCaseJson;
+import io.synap.logs.query.logql.LogQlLineSource;
+import io.synap.logs.query.logql.LogStreamSelector;
+import io.synap.logs.query.loki.IndexedLogQlSource;
 import io.synap.server.Eventually;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -109,6 +116,33 @@ class LokiLimitsTest {
 
         assertThat(one).isEqualTo(LokiFixture.json("{'status':'success','data':['a9999']}"));
         assertThat(project.get("label/app/values").path("warnings").toString()).contains("partial");
+    }
+
+    @Test
+    void theTimeLimitIsCheckedAfterEachLineAndEachCount() {
+        LogQlLineSource.Scan scan =
+                new LogQlLineSource.Scan(LogStreamSelector.parse(TILL), SHOP.start, SHOP.start + 50, List.of());
+        assertStopsWhenLate((lines, work) -> lines.read(scan, LogQlLineSource.Order.ANY, _ -> {
+            work.run();
+            return true;
+        }));
+        assertStopsWhenLate((lines, work) -> lines.count(scan, 1, Set.of(), false, (_, _, _, _, _) -> work.run())
+                == LogQlLineSource.CountResult.ALL);
+    }
+
+    /** @param query returns whether its result is whole. Its first work outlasts the time limit */
+    private static void assertStopsWhenLate(BiPredicate<LogQlLineSource, Runnable> query) {
+        Duration time = Duration.ofMillis(200);
+        AtomicInteger calls = new AtomicInteger();
+        boolean isWhole =
+                query.test(new IndexedLogQlSource(SHOP.server.store(), SHOP.server.index(), SHOP.id, time), () -> {
+                    if (calls.incrementAndGet() == 1) {
+                        long deadline = System.nanoTime() + time.toNanos();
+                        Eventually.until(() -> System.nanoTime() - deadline > 0);
+                    }
+                });
+        assertThat(calls).hasValueLessThanOrEqualTo(1);
+        assertThat(isWhole).isFalse();
     }
 
     @Test

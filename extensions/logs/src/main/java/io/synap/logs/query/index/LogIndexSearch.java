@@ -51,6 +51,7 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private final LogSearchCriteria criteria;
+    private final long deadlineNanos;
     private final IndexRefreshCoordinator refreshCoordinator;
     private final LogIndexLag lag;
     private final boolean isIncomplete;
@@ -71,6 +72,7 @@ public final class LogIndexSearch implements AutoCloseable {
 
     LogIndexSearch(SliceSearcher.Filter filter, Scope scope, IndexRefreshCoordinator refreshCoordinator) {
         this.criteria = filter.criteria();
+        this.deadlineNanos = filter.deadlineNanos();
         this.refreshCoordinator = refreshCoordinator;
         this.lag = scope.lag();
         this.isIncomplete = scope.isIncomplete();
@@ -158,6 +160,10 @@ public final class LogIndexSearch implements AutoCloseable {
                     all = order.next(fetcher.ahead())) {
                 fetcher.expect(all.stream().map(each -> each.hit().place()).toList());
                 for (TimeOrderedHitIterator.Next each : all) {
+                    // A query can take seconds for one record. The first is always read, so that a cursor advances.
+                    if (reached != null) {
+                        LuceneSegmentSearcher.checkTime(deadlineNanos);
+                    }
                     Found record = fetcher.get(each.hit().place());
                     reached = each.hit();
                     if (record != null

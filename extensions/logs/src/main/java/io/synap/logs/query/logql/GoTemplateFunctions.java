@@ -33,7 +33,7 @@ final class GoTemplateFunctions {
 
     private record Definition(int least, int most, Function<Arguments, Object> body) {}
 
-    private record Arguments(List<Object> values) {
+    private record Arguments(List<Object> values, LogQlPipelineLine entry) {
         String text(int index) {
             return GoValueFormatter.text(values.get(index));
         }
@@ -136,7 +136,7 @@ final class GoTemplateFunctions {
                 values.add(value);
             }
             scope.entry().countTemplateChars(length);
-            Object result = definition.body().apply(new Arguments(values));
+            Object result = definition.body().apply(new Arguments(values, scope.entry()));
             scope.entry().countTemplateChars(result instanceof String text ? text.length() : 0);
             return result;
         };
@@ -166,6 +166,8 @@ final class GoTemplateFunctions {
             StringBuilder result = new StringBuilder();
             int[] next = {0};
             regexes.forEachMatch(pattern, text, (Matcher match) -> {
+                // Each match reads the whole replacement, also if that expands to nothing.
+                in.entry().countTemplateChars(in.text(2).length());
                 result.append(text, next[0], match.start())
                         .append(name.endsWith("Literal") ? in.text(2) : RegexReplacement.expand(in.text(2), match));
                 GoTemplate.checkLength(result.length());

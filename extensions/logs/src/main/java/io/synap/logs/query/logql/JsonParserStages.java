@@ -27,7 +27,7 @@ final class JsonParserStages {
 
     /** Makes a label of every string, number and boolean outside of arrays. */
     static void flatten(LogQlPipelineLine entry) {
-        read(entry, false, json -> flatten(json, "", entry));
+        read(entry, false, json -> flatten(json, new StringBuilder(), entry));
     }
 
     /** Makes labels of the strings of an object, and takes its field {@code _entry} as the line. */
@@ -125,16 +125,19 @@ final class JsonParserStages {
         return false;
     }
 
-    private static void flatten(JsonParser json, String prefix, LogQlPipelineLine entry) throws IOException {
+    /** All levels share the name. A copy for each would take a thousand times the size of the line. */
+    private static void flatten(JsonParser json, StringBuilder name, LogQlPipelineLine entry) throws IOException {
+        int prefixLength = name.length();
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
             String key =
-                    prefix.isEmpty() ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
-            String name = prefix.isEmpty() || key.isEmpty() ? prefix + key : prefix + "_" + key;
+                    prefixLength == 0 ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
+            name.setLength(prefixLength);
+            name.append(prefixLength == 0 || key.isEmpty() ? "" : "_").append(key);
             JsonToken value = json.nextToken();
             if (value == JsonToken.START_OBJECT) {
                 flatten(json, name, entry);
             } else if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
-                entry.extract(name, json.getText());
+                entry.extract(name.toString(), json.getText());
             } else {
                 json.skipChildren();
             }

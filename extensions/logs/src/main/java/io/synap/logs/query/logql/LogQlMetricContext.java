@@ -1,5 +1,6 @@
 package io.synap.logs.query.logql;
 
+import io.synap.extension.text.BoundedRegexCompiler;
 import java.util.SortedMap;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -13,6 +14,7 @@ final class LogQlMetricContext {
     final QueryTimeSteps steps;
     private long bytes;
     private long visits;
+    private long regexWork;
     private boolean isPartial;
 
     LogQlMetricContext(LogQlLineSource lines, QueryTimeSteps steps) {
@@ -40,6 +42,15 @@ final class LogQlMetricContext {
         if (visits > VISITS_MAX) {
             throw LogQlQuery.refusal("the windows of the query hold more than " + VISITS_MAX
                     + " samples together; use a larger step or a shorter range");
+        }
+    }
+
+    /** No time limit applies after the lines are read, so all series share the limit that each line has. */
+    void countRegexWork(long work) {
+        regexWork += work;
+        if (regexWork > BoundedRegexCompiler.WORK_MAX) {
+            throw LogQlQuery.refusal(
+                    "label_replace takes too long; use a simpler expression, or fewer or shorter labels");
         }
     }
 

@@ -44,7 +44,9 @@ interface LogQlMetricExpression {
             Map<SortedMap<String, String>, LogQlSeries> results = new LinkedHashMap<>();
             for (LogQlSeries series : inner.evaluate(evaluation)) {
                 SortedMap<String, String> labels = new TreeMap<>(series.labels());
-                Matcher matcher = pattern.matcher(labels.getOrDefault(source, ""));
+                String value = labels.getOrDefault(source, "");
+                evaluation.countRegexWork((long) pattern.programSize() * value.length() + 8L * replacement.length());
+                Matcher matcher = pattern.matcher(value);
                 if (matcher.matches()) {
                     try {
                         labels.put(target, RegexReplacement.expand(replacement, matcher));

@@ -227,7 +227,10 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         }
 
         void flush() {
-            if (lines > 0) {
+            // The index checks the time only after thousands of lines, and the stages can run for each.
+            if (lines > 0 && left().isNegative()) {
+                isPartial = true;
+            } else if (lines > 0) {
                 counter.add(scan.fromNanos() + step * stepNanos, stream, metadata, lines, bytes);
             }
             processedLines += lines;

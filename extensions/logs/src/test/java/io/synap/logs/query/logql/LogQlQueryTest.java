@@ -3,8 +3,11 @@ package io.synap.logs.query.logql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -207,6 +210,38 @@ final class LogQlQueryTest {
         LogQueryResult large = logs("{app=`api`} | line_format `{{repeat 200000 __line__}}`", repeated(500, _ -> "a"));
         assertThat(large.lines()).hasSizeBetween(40, 42);
         assertThat(large.isPartial()).isTrue();
+    }
+
+    @Test
+    void nestedKeysDoNotMultiplyTheMemoryOfALine() {
+        String text = "{\"" + "k".repeat(45_000) + "\":" + "{\"a\":".repeat(900) + "1" + "}".repeat(900) + ",\"b\":2}";
+        LogQlPipeline json = LogQlQuery.parse("{app=`api`} | json").pipeline();
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        LabeledLogLine line = Objects.requireNonNull(json.apply(new LabeledLogLine(0, text, API, Map.of())));
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(10 << 20);
+        assertThat(line.parsed()).isEqualTo(Map.of("k".repeat(45_000) + "_a".repeat(900), "1", "b", "2"));
+    }
+
+    @Test
+    void replacementCountsForEachMatch() {
+        String query =
+                "{app=`db`} | line_format `{{regexReplaceAll \"a\" (repeat 100 \"a\") (printf \"$%s\" (repeat 30000"
+                        + " \"x\"))}}`";
+        assertThat(logs(query, lines).lines().getFirst().parsed().get("__error_details__"))
+                .contains("the templates handle more than");
+    }
+
+    @Test
+    void labelReplaceHasOneLimitForAllSeries() {
+        String query = "label_replace(count_over_time({app=`api`} | logfmt [1m]), `a`, `b`, `id`, `x.{1000}.{1000}`)";
+        assertThat(repeated(1, i -> "id=" + i + "a".repeat(60_000)).instant(query, SECOND))
+                .endsWith(" 1");
+        assertThatThrownBy(() ->
+                        repeated(2, i -> "id=" + i + "a".repeat(60_000)).instant(query, SECOND))
+                .hasMessageContaining("label_replace takes too long");
     }
 
     @Test
