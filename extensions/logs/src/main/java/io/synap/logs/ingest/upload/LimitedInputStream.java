@@ -23,6 +23,8 @@ final class LimitedInputStream extends InputStream {
     private final long bytesMax;
     private final AtomicLong bytes = new AtomicLong();
 
+    private @Nullable IOException failure;
+
     /** It does not close the stream. */
     LimitedInputStream(InputStream in, long bytesMax) {
         this(in, null, bytesMax);
@@ -59,7 +61,17 @@ final class LimitedInputStream extends InputStream {
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
-        int count = in.read(into, offset, length);
+        int count;
+        try {
+            count = in.read(into, offset, length);
+        } catch (IOException broken) {
+            failure = broken;
+            throw broken;
+        }
+        // GZIPInputStream takes a failure between two members for the end of the file.
+        if (count < 0 && compressed != null && compressed.failure != null) {
+            throw compressed.failure;
+        }
         if (bytes.addAndGet(Math.max(count, 0)) > bytesMax) {
             throw tooLarge();
         }

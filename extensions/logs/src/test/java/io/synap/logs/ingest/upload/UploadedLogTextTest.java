@@ -14,6 +14,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.net.SocketTimeoutException;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,6 +86,25 @@ class UploadedLogTextTest {
         try (InputStream in = LimitedInputStream.gunzip(new ByteArrayInputStream(bomb.toByteArray()), 1 << 30)) {
             assertThatThrownBy(() -> in.transferTo(OutputStream.nullOutputStream()))
                     .hasMessageContaining("250 times");
+        }
+    }
+
+    @Test
+    void failureBetweenTwoMembersOfGzipIsNoEndOfTheFile() throws IOException {
+        InputStream stalled = new InputStream() {
+            @Override
+            public int read() throws IOException {
+                throw new SocketTimeoutException("stalled");
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                return read();
+            }
+        };
+        InputStream body = new SequenceInputStream(new ByteArrayInputStream(gzip("first\n".getBytes(UTF_8))), stalled);
+        try (InputStream in = LimitedInputStream.gunzip(body, 1000)) {
+            assertThatThrownBy(in::readAllBytes).isInstanceOf(SocketTimeoutException.class);
         }
     }
 
