@@ -69,7 +69,7 @@ public final class AnomalyCommands {
                 PatternClassifier.of(store, request.project()),
                 new LogSourceNameLookup(store.metadata(), request.project())::of);
         boolean hasReadAll = selection.forEachNewestFirst(anomalies::add, reading);
-        AnomalyDetector.Result result = anomalies.result(whole);
+        AnomalyDetector.Result result = hasReadAll ? anomalies.result(whole) : anomalies.resultOfNewest(whole);
         return LogScanExecutor.answer(result, result.limitsReached(), hasReadAll, isBehind);
     }
 

@@ -93,6 +93,7 @@ public final class AnomalyDetector {
     private final ServiceNameResolver services;
     private final PatternClassifier classifier;
     private long records;
+    private long lastAddedMillis;
 
     /** With the built-in rules, and the ids of sources as their names. */
     public AnomalyDetector(PatternLookup known, Options options) {
@@ -117,6 +118,7 @@ public final class AnomalyDetector {
             return;
         }
         records++;
+        lastAddedMillis = record.timeMillis();
         String service = services.of(record);
         if (!signals.add(record, service) && LoggedException.of(record.entry()) != null) {
             undated.add(record, service, record.timeMillis());
@@ -137,6 +139,15 @@ public final class AnomalyDetector {
 
     /** @param progress can end the comparison of counts; the result then names that as a limit */
     public Result result(Progress progress) {
+        return result(progress, Long.MIN_VALUE);
+    }
+
+    /** The same after a scan from the newest record on that has ended early. Its last source lacks the earlier counts. */
+    Result resultOfNewest(Progress progress) {
+        return result(progress, lastAddedMillis);
+    }
+
+    private Result result(Progress progress, long completeFromMillis) {
         if (records == 0) {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
@@ -144,7 +155,7 @@ public final class AnomalyDetector {
                 .mapToLong(each -> each.resolution.millis())
                 .max()
                 .orElse(1);
-        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, limits);
+        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limits);
         List<AnomalyFinding> wanted = signals.services.isEmpty()
                 ? AnomalyDeduplicator.grouped(ofPatterns(windows, progress), windows.widthMillis())
                 : withIncidents(windows, progress);

@@ -28,9 +28,17 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
     /** So many of the records at each end can have a wrong time. */
     private static final double STRAY = 0.01;
 
-    /** Covers the records, without those few that are far from all others. There must be one. */
+    /**
+     * Covers the records, without those few that are far from all others. There must be one.
+     *
+     * @param completeFromMillis earlier counts lack the records of a source
+     */
     static AnomalyTimeWindows of(
-            TimeBucketCounts counts, AnomalyDetector.Options options, long resolutionMillis, Set<String> limits) {
+            TimeBucketCounts counts,
+            AnomalyDetector.Options options,
+            long resolutionMillis,
+            long completeFromMillis,
+            Set<String> limits) {
         List<LogCountBucket> cells = counts.total.values().stream()
                 .sorted(Comparator.comparingLong(each -> each.firstMillis))
                 .toList();
@@ -48,6 +56,11 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
         }
         long first = near.getFirst().firstMillis;
         long end = near.getLast().lastMillis + 1;
+        // If the records were received in the order of their times, only a few are earlier.
+        if (completeFromMillis > first + (end - first) / 20) {
+            limits.add("A source was read only in part, so earlier times were not examined for frequency and silence.");
+            first = Math.min(completeFromMillis, end - 1);
+        }
         long known = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
         // A long silence at the end must not make the windows too wide for the records.
         end = Math.min(known, end + reach);

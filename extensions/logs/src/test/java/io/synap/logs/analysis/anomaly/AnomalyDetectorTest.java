@@ -403,6 +403,23 @@ class AnomalyDetectorTest {
     }
 
     @Test
+    void sourceThatWasReadInPartIsNoRise() {
+        log.stream("step", 0, DAY, 200, time -> 1);
+        log.source = "other";
+        log.stream("step", 20 * HOUR, DAY, 1000, time -> 1);
+        AnomalyDetector anomalies = new AnomalyDetector(SyntheticLog.UNKNOWN, AnomalyDetector.Options.DEFAULT);
+        log.records.stream().filter(each -> each.source().equals("app")).forEach(anomalies::add);
+        log.records.reversed().stream()
+                .filter(each -> each.source().equals("other"))
+                .forEach(anomalies::add);
+
+        assertThat(anomalies.result(share -> true).kinds()).containsKey("frequency");
+        AnomalyDetector.Result partial = anomalies.resultOfNewest(share -> true);
+        assertThat(partial.findings()).isEmpty();
+        assertThat(partial.limitsReached()).anyMatch(each -> each.contains("read only in part"));
+    }
+
+    @Test
     @Tag("nightly")
     void millionsOfRecordsWithManyPatternsFitIntoBoundedMemory() {
         long before = SyntheticLog.usedBytes();
