@@ -242,6 +242,24 @@ class SearchTest {
     }
 
     @Test
+    void histogramOfThePastHoursEndsAtThePresent() {
+        Instant time = Instant.now().minusSeconds(9000);
+        project.upload(time + " ERROR once");
+        project.await(1);
+
+        assertThat(project.ask("/search/histogram", "last_ms=10800000", "step_ms=60000")
+                        .ok()
+                        .path("buckets")
+                        .size())
+                .isGreaterThan(180);
+        assertThat(project.ask("/search/histogram", "last_ms=10800000", "step_ms=5000")
+                        .ok()
+                        .path("total")
+                        .asInt())
+                .isOne();
+    }
+
+    @Test
     void aSearchWithoutTimeIsMarked() {
         project.upload("one");
         project.await(1);

@@ -1,8 +1,10 @@
 package io.synap.logs.query.search;
 
+import static io.synap.extension.command.ExtensionCommandFields.TO;
 import static io.synap.logs.descriptor.LogSearchDescriptors.BY;
 import static io.synap.logs.descriptor.LogSearchDescriptors.FIELD;
 import static io.synap.logs.descriptor.LogSearchDescriptors.GROUPS;
+import static io.synap.logs.descriptor.LogSearchDescriptors.LAST_MS;
 import static io.synap.logs.descriptor.LogSearchDescriptors.SEARCH_LIMIT;
 import static io.synap.logs.descriptor.LogSearchDescriptors.STEP_MS;
 
@@ -21,6 +23,7 @@ import io.synap.logs.query.index.LogSearchIndex;
 import io.synap.logs.query.semantic.SemanticPatternSearch;
 import io.synap.logs.store.LogProjectStore;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** Searches the records of a project, and counts them by time and by value. Thread-safe. */
 public final class FullTextSearchCommands {
@@ -71,7 +74,8 @@ public final class FullTextSearchCommands {
         LogSearchQuery question = question(request);
         try (LogIndexSearch search = start(question.criteria())) {
             LogIndexSearch.Span span = search.span();
-            HistogramTimeSteps steps = HistogramTimeSteps.over(span.firstNanos(), span.lastNanos(), width);
+            HistogramTimeSteps steps =
+                    HistogramTimeSteps.over(span.firstNanos(), lastNanos(request, span, width), width);
             List<FieldValueCounts.Group> all =
                     new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
             List<FieldValueCounts.Group> largest = largest(all, shown);
@@ -97,6 +101,17 @@ public final class FullTextSearchCommands {
             }
             return ExtensionReply.of(question.describe(search, json));
         }
+    }
+
+    /** The range of last_ms lasts until the present, unless its empty steps would exceed the limit. */
+    private long lastNanos(ExtensionRequest request, LogIndexSearch.Span span, long widthMillis) {
+        if (!request.has(LAST_MS) || request.has(TO) || span.lastNanos() < span.firstNanos()) {
+            return span.lastNanos();
+        }
+        long nowNanos = TimeUnit.MILLISECONDS.toNanos(store.nowMillis());
+        boolean fits =
+                widthMillis == 0 || request.integer(LAST_MS, 0) / widthMillis + 2 <= HistogramTimeSteps.COUNT_MAX;
+        return fits ? Math.max(span.lastNanos(), nowNanos) : span.lastNanos();
     }
 
     private ExtensionReply values(ExtensionRequest request) {
