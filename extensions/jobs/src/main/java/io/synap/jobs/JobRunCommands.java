@@ -110,7 +110,13 @@ final class JobRunCommands {
         }
         var _ = runs.requireCapacity(contents, type);
         runs.publish(contents, type, List.of(UnpublishedJob.of(id, type.id(), payload, cause, now, due)), List.of());
-        return ExtensionReply.of(contents.find(JobRun.class, id).orElseThrow().json());
+        JobRun run = contents.find(JobRun.class, id).orElseThrow();
+        if (run.is(JobRun.CANCELLED)) {
+            // Otherwise a retry with the same key would get this run, and publish nothing.
+            contents.remove(List.of(run));
+            throw new SynapException(ErrorCode.QUEUE_FULL, run.state().error());
+        }
+        return ExtensionReply.of(run.json());
     }
 
     private static String key(ExtensionRequest request) {

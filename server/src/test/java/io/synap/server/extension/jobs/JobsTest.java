@@ -331,6 +331,18 @@ class JobsTest {
     }
 
     @Test
+    void jobThatItsQueueRefusesIsAnErrorAndCanBeRepeated() {
+        JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER);
+        String first = jobs.run("{}");
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1));
+        assertThat(jobs.post("/" + jobs.type + "/run", "{'key':'k'}").code()).isEqualTo("QUEUE_FULL");
+
+        jobs.queues.create(jobs.name, QueueSettings.none().maxBytes(1 << 20));
+        String second = jobs.run("{'key':'k'}");
+        assertThat(jobs.ids()).containsExactly(first, second);
+    }
+
+    @Test
     void aRunWithTheKeyOfADeadJobShowsThatJob() {
         JobQueueFixture jobs = new JobQueueFixture(SERVER, WORKER + ",'attempts_max':1,'timeout_ms':100");
         String id = jobs.run("{'key':'once'}");
