@@ -1,6 +1,7 @@
 package io.synap.alerting.notification;
 
 import io.synap.client.codec.Codec;
+import io.synap.client.error.SynapClientException;
 import io.synap.client.queue.BlockingQueues;
 import io.synap.client.queue.Delivery;
 import io.synap.client.queue.Nack;
@@ -10,6 +11,7 @@ import io.synap.extension.http.DeliveryException;
 import io.synap.extension.text.SnakeCaseJson;
 import io.synap.extension.text.TextTruncation;
 import io.synap.logs.store.LogProjectStore;
+import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.time.Duration;
@@ -193,6 +195,7 @@ final class NotificationWorker {
         }
         String error = null;
         boolean isFinal = false;
+        boolean isFull = false;
         Duration pause = Duration.ZERO;
         DeliveryProgress progress =
                 Objects.requireNonNullElseGet(unfinished.remove(delivery.messageId()), DeliveryProgress::new);
@@ -208,9 +211,15 @@ final class NotificationWorker {
         } catch (IOException | RuntimeException failed) {
             error = error(failed);
             isFinal = failed instanceof SynapException;
+            isFull = failed instanceof SynapClientException refused
+                    && (refused.is(ErrorCode.OUT_OF_MEMORY) || refused.is(ErrorCode.DISK_FULL));
         }
         if (error == null) {
             queues.ack(delivery);
+        } else if (isFull) {
+            // The server's own limit uses no attempt.
+            queues.nack(delivery, Nack.released());
+            pause = Duration.ofMillis(Math.max(1000, channel.get().backoffMs()));
         } else if (isFinal) {
             queues.reject(delivery, error);
         } else {

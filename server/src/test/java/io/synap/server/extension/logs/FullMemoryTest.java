@@ -198,6 +198,31 @@ class FullMemoryTest {
     }
 
     @Test
+    void aNotificationForARoomWaitsForMemoryAndKeepsItsAttempts() {
+        try (LogServerFixture server = LogServerFixture.start("memory.max=16mb")) {
+            sendAll(server, "201", """
+                POST /projects {'id':'p'}
+                POST /projects/p/alerts/channels {'id':'c','type':'room','room':'told','attempts_max':1,'backoff_ms':100}
+                POST /projects/p/alerts/rules {'id':'r','type':'query','query':'vector(1)','threshold':2,'delay_ms':0,'channels':['c']}
+                """);
+            fill(server);
+            sendAll(server, "200", "PUT /projects/p/alerts/rules/r {'threshold':0,'interval_ms':1000}");
+            Eventually.untilAskingRarely(() ->
+                    server.get("/api/v1/projects/p/alerts/channels/c").text().contains("maxmemory"));
+            assertThat(server.client()
+                            .queues()
+                            .blocking()
+                            .stats("{logs}:notifications:p:c")
+                            .deadLetters())
+                    .isZero();
+
+            setMemoryMax(server, "64mb");
+            Eventually.untilAskingRarely(
+                    () -> server.get("/api/v1/streams/told/events").text().contains("alert.firing"));
+        }
+    }
+
+    @Test
     void aChannelWithoutItsQueuePreventsNeitherTheStartNorItsDeletion() {
         try (LogServerFixture server = LogServerFixture.start("memory.max=64mb")) {
             String channels = "/api/v1/projects/shop/alerts/channels";
