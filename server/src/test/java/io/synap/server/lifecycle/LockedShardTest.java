@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,9 +56,13 @@ class LockedShardTest {
         private final ShardTransaction transaction;
 
         Hold(long busyMillis) {
+            this(busyMillis, SHARD);
+        }
+
+        Hold(long busyMillis, int furtherShard) {
             server.redis("SET", "{held}n", "0");
             node.longScriptLocks().busyAfter(busyMillis);
-            access.begin(1L << SHARD, true);
+            access.begin(1L << SHARD | 1L << furtherShard, true);
             var _ = new KvService(access).increment(key, 1);
             transaction = access.pause();
         }
@@ -202,6 +207,25 @@ class LockedShardTest {
             assertOthersAreServed();
         }
         assertThat(server.redis("GET", "{held}n")).isEqualTo("2");
+    }
+
+    @Test
+    @Tag("nightly")
+    void subscriptionThatAwaitsTheFirstAnalysisOutlastsTheLimit() throws Exception {
+        server.ask("POST /api/v1/projects {\"id\":\"p\"}");
+        URI live = URI.create("http://" + server.httpAddress() + "/api/v1/analyses/stream");
+        try (HttpClient http = HttpClient.newHttpClient();
+                Stream<String> events = http.send(HttpRequest.newBuilder(live).build(), BodyHandlers.ofLines())
+                        .body()) {
+            try (Hold _ = new Hold(0, HashSlots.shardOf("logs".getBytes(StandardCharsets.UTF_8)))) {
+                // The subscription looks for its room four times a second.
+                long deadline = System.nanoTime() + 600_000_000;
+                Eventually.until(() -> System.nanoTime() - deadline > 0);
+            }
+            server.ask("POST /api/v1/projects/p/analyses {}");
+            assertThat(events.filter(line -> line.contains("analysis_id")).findFirst())
+                    .isPresent();
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.node.ShardBusyException;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.ResultEncoder;
 import java.nio.charset.StandardCharsets;
@@ -94,6 +95,8 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
                 follow();
                 send();
             }
+        } catch (ShardBusyException busy) {
+            var _ = sink.loop().schedule(this::followAgain, ROOM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (SynapException refused) {
             end(refused);
         }
