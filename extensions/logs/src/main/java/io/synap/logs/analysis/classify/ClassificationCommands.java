@@ -205,7 +205,7 @@ public final class ClassificationCommands {
                         severity == null ? LogErrorSeverity.NONE : severity,
                         category == null ? 0 : 1,
                         List.of());
-        return ExtensionReply.of(SnakeCaseJson.object(shown));
+        return ExtensionReply.of(shown);
     }
 
     private static Set<String> correctedIds(List<ClassificationCorrection> all, PatternWithExample pattern) {
