@@ -26,6 +26,9 @@ public final class JsonHeapEstimate {
     private final int argumentDepth;
 
     private long bytes;
+    /** UTF-16 or UTF-32. A byte of any character can look like a quotation mark there, so strings count like structure. */
+    private boolean isWide;
+
     private boolean inString;
     private boolean escaped;
     private int depth;
@@ -83,6 +86,10 @@ public final class JsonHeapEstimate {
     }
 
     private void structure(byte letter, int at, byte[] document) {
+        isWide |= letter == 0;
+        if (isWide) {
+            return;
+        }
         switch (letter) {
             case '"' -> {
                 inString = true;
@@ -115,6 +122,8 @@ public final class JsonHeapEstimate {
 
     private static int[] costs() {
         int[] costs = new int[128];
+        // Only UTF-16 and UTF-32 have it, at the latest after the first bracket.
+        costs[0] = 1;
         costs['{'] = 152;
         costs['['] = 96;
         costs['}'] = 1;

@@ -9,6 +9,7 @@ final class ProtoHeapEstimate {
     /** Larger than the nesting depth that the parser allows. */
     private static final int DEPTH_MAX = 100;
 
+    private static final int REQUEST_BYTES = 120;
     private static final int ENTRY_BYTES = 90;
     private static final int VALUE_BYTES = 24;
     private static final int TEXT_BYTES = 60;
@@ -18,27 +19,42 @@ final class ProtoHeapEstimate {
     private long bytes;
     private int depth;
 
-    private ProtoHeapEstimate(byte[] frame) {
-        this.in = new ProtobufReader(frame, 0, frame.length, ProtoFrame.POLICY);
-        this.bytes = frame.length;
+    private ProtoHeapEstimate(ProtobufReader in) {
+        this.in = in;
     }
 
     /** The estimate for a frame. If the frame is malformed, the estimate covers the part before the error. */
     static long of(byte[] frame) {
-        ProtoHeapEstimate meter = new ProtoHeapEstimate(frame);
+        ProtobufReader requests = new ProtobufReader(frame, 0, frame.length, ProtoFrame.POLICY);
+        long sum = frame.length;
         try {
-            while (meter.in.find(ProtobufTags.FRAME_REQUEST)) {
-                meter.fields(ProtobufTags.REQUEST_PAYLOAD, true);
+            while (requests.find(ProtobufTags.FRAME_REQUEST)) {
+                sum += REQUEST_BYTES + new ProtoHeapEstimate(requests.message()).arguments();
             }
         } catch (SynapException malformed) {
-            return meter.bytes;
+            return sum;
         }
-        return meter.bytes;
+        return sum;
+    }
+
+    /** Malformed arguments fail only their request; those of the next one are still parsed. */
+    private long arguments() {
+        try {
+            parts(ProtobufTags.REQUEST_PAYLOAD, true);
+        } catch (SynapException malformed) {
+            return bytes;
+        }
+        return bytes;
     }
 
     /** Scans a message whose fields with this tag are map entries or values. */
     private void fields(int wanted, boolean entries) {
         int outer = in.enter(in.length());
+        parts(wanted, entries);
+        in.leave(outer);
+    }
+
+    private void parts(int wanted, boolean entries) {
         while (in.find(wanted)) {
             if (entries) {
                 bytes += ENTRY_BYTES;
@@ -47,7 +63,6 @@ final class ProtoHeapEstimate {
                 value();
             }
         }
-        in.leave(outer);
     }
 
     private void value() {

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.error.SynapException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The memory of a request is estimated before it is parsed. */
 class JsonHeapEstimateTest {
@@ -17,6 +20,16 @@ class JsonHeapEstimateTest {
                 .isBetween(100_000L, 250_000L);
         assertThat(JsonHeapEstimate.bytesOf(utf8("{\"value\":\"" + "{[,:\\\"".repeat(1_000) + "\"}")))
                 .isBetween(6_000L, 7_000L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+    void partsCountInEveryEncodingThatTheParserReads(String encoding) {
+        // One byte of this character is a quotation mark.
+        byte[] text = ("[\"\u2200\"" + ",{}".repeat(1_000) + "]").getBytes(Charset.forName(encoding));
+
+        assertThat(BoundedJsonParser.read(text)).hasSize(1_001);
+        assertThat(JsonHeapEstimate.bytesOf(text)).isBetween(100_000L, 250_000L);
     }
 
     @Test

@@ -11,8 +11,10 @@ import io.synap.protocol.v1.ClientFrame;
 import io.synap.protocol.v1.Request;
 import io.synap.protocol.v1.Value;
 import io.synap.protocol.v1.Values;
+import io.synap.protocol.wire.ProtobufTags;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -54,6 +56,33 @@ final class ProtoArgumentParserTest {
                 assertThat(read.get(at).tree()).isEqualTo(expected.get(at));
             }
         }
+    }
+
+    @Test
+    void malformedRequestDoesNotHideTheHeapOfLaterOnes() {
+        Value large =
+                Value.newBuilder().setJson("[" + "{},".repeat(999) + "{}]").build();
+        ByteString valid = ClientFrame.newBuilder()
+                .addRequests(Request.newBuilder().putPayload("value", large))
+                .build()
+                .toByteString();
+        // An argument whose first field has no number.
+        byte[] malformed = {ProtobufTags.FRAME_REQUEST, 3, ProtobufTags.REQUEST_PAYLOAD, 1, 0};
+        byte[] frame = ByteString.copyFrom(malformed).concat(valid).toByteArray();
+
+        assertThat(ProtoFrame.read(frame).requests().getLast().tree().get("value"))
+                .hasSize(1_000);
+        assertThat(ProtoFrameCodec.heapBytes(frame)).isGreaterThan(ProtoFrameCodec.heapBytes(valid.toByteArray()));
+    }
+
+    @Test
+    void requestsWithoutArgumentsTakeHeapToo() {
+        byte[] frame = ClientFrame.newBuilder()
+                .addAllRequests(Collections.nCopies(1_000, Request.getDefaultInstance()))
+                .build()
+                .toByteArray();
+
+        assertThat(ProtoFrameCodec.heapBytes(frame)).isBetween(100_000L, 250_000L);
     }
 
     @Test
