@@ -66,6 +66,10 @@ final class RequestBody {
         return read;
     }
 
+    void reserveEmbedded(long bytes) {
+        Objects.requireNonNull(reader).reserveEmbedded(bytes);
+    }
+
     /** Releases the memory, which is not needed once there is a reply. Further calls do nothing. */
     void release() {
         content = NONE;

@@ -75,6 +75,9 @@ final class RequestBodyReader {
     /** The memory that the parsed JSON takes. */
     private long parsed;
 
+    /** The memory for JSON within its strings. */
+    private long embedded;
+
     private boolean over;
 
     RequestBodyReader(
@@ -223,14 +226,32 @@ final class RequestBodyReader {
         complete.accept(size == content.length ? content : Arrays.copyOf(content, size));
     }
 
+    /** See {@link ResultTransformingCall#reserveEmbeddedJson}. */
+    void reserveEmbedded(long bytes) {
+        if (bytes <= embedded) {
+            return;
+        }
+        if (over) {
+            throw new SynapException(ErrorCode.CANCELLED);
+        }
+        if (parsed + bytes > memory.bytesMax()) {
+            throw memory.tooLarge();
+        }
+        if (!memory.takeToRead(bytes - embedded, taken)) {
+            throw memory.exhausted();
+        }
+        embedded = bytes;
+    }
+
     /** Returns the body's memory to the budget. Further calls do nothing. */
     void release() {
         over = true;
         content = NOTHING;
         budget.give(taken);
-        memory.release(taken + parsed);
+        memory.release(taken + parsed + embedded);
         taken = 0;
         parsed = 0;
+        embedded = 0;
     }
 
     private SynapException tooLarge() {

@@ -42,6 +42,15 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
         exchange.rewritten = this;
     }
 
+    /**
+     * Reserves the heap for all JSON within the strings of the body, until the reply. A repeated handler takes nothing more.
+     *
+     * @throws SynapException BODY_TOO_LARGE or OVERLOADED
+     */
+    protected final void reserveEmbeddedJson(long bytes) {
+        exchange.body.reserveEmbedded(bytes);
+    }
+
     final void fail(ErrorCode code, String detail) {
         failed = true;
         writeError(code, detail);

@@ -11,7 +11,9 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.synap.extension.tokenbudget.OutputDetailLevel;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.value.JsonHeapEstimate;
 import io.synap.server.core.value.JsonObjectReader;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -94,6 +96,12 @@ record McpToolArgument(String name, String type, boolean required, String descri
                     "'" + name + "' must be " + (choices.isEmpty() ? "of the type " + type : "one of " + choices));
         }
         return value;
+    }
+
+    /** The heap that {@link #checked} needs to parse a string. */
+    long embeddedJsonBytes(JsonNode given) {
+        boolean isParsed = given.isTextual() && (type.equals("array") || type.equals("object"));
+        return isParsed ? JsonHeapEstimate.bytesOf(given.textValue().getBytes(StandardCharsets.UTF_8)) : 0;
     }
 
     /** The JSON in a string; the string itself if it has none. */

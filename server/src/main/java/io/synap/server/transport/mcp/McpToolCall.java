@@ -86,6 +86,9 @@ final class McpToolCall extends ResultTransformingCall {
     private ObjectNode checked(JsonNode given) {
         JsonObjectReader.of(given)
                 .only(tool.arguments().stream().map(McpToolArgument::name).collect(Collectors.toSet()));
+        reserveEmbeddedJson(tool.arguments().stream()
+                .mapToLong(each -> each.embeddedJsonBytes(given.path(each.name())))
+                .sum());
         ObjectNode arguments = object();
         for (McpToolArgument each : tool.arguments()) {
             JsonNode value = given.path(each.name());

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.extension.tokenbudget.OutputDetailLevel;
+import io.synap.server.Eventually;
+import io.synap.server.core.limit.RequestHeapBudget;
 import io.synap.server.extension.LogServerFixture;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -75,6 +77,19 @@ final class McpDataToolsTest {
             assertThat(MCP.error("room_publish", "room", room, "event", "e", "data", other))
                     .contains("of the type object");
         }
+    }
+
+    @Test
+    void anObjectInAStringNeedsMemoryForRequests() {
+        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        String room = created("room");
+        long before = memory.taken();
+        String tooLarge = "{\"a\":[" + "{},".repeat((int) (memory.bytesMax() / 150)) + "{}]}";
+
+        assertThat(MCP.error("room_publish", "room", room, "event", "e", "data", tooLarge))
+                .contains("BODY_TOO_LARGE", "memory for requests");
+        MCP.call("room_publish", "room", room, "event", "e", "data", "{\"a\":[{}]}");
+        Eventually.until(() -> memory.taken() <= before);
     }
 
     @Test
