@@ -58,13 +58,21 @@ public final class RdbDumpPayload {
      */
     public static void readValue(
             InputStream payload, long length, int stringBytesMax, Consumer<RdbValueElement> items) {
-        RdbInput in = new RdbInput(payload, length, stringBytesMax);
+        readValue(new RdbInput(payload, length, stringBytesMax), items);
+    }
+
+    private static void readValue(RdbInput in, Consumer<RdbValueElement> items) {
         new RdbValueReader(in, items).read(in.unsignedByte());
         end(in);
     }
 
-    /** As {@link #readValue(InputStream, long, int, Consumer)}, from native memory. */
-    public static void readValue(NativeRange payload, int stringBytesMax, Consumer<RdbValueElement> items) {
+    /**
+     * As {@link #readValue(InputStream, long, int, Consumer)}, from native memory.
+     *
+     * @throws io.synap.protocol.error.SynapException LIMIT_REACHED if decompression gives more than {@code expandedBytesMax}
+     */
+    public static void readValue(
+            NativeRange payload, int stringBytesMax, long expandedBytesMax, Consumer<RdbValueElement> items) {
         ByteBuffer bytes =
                 RawMemory.segment(payload.address(), payload.length()).asByteBuffer();
         InputStream stream = new InputStream() {
@@ -79,7 +87,7 @@ public final class RdbDumpPayload {
                 return length;
             }
         };
-        readValue(stream, payload.length(), stringBytesMax, items);
+        readValue(new RdbInput(stream, payload.length(), stringBytesMax).expandingAtMost(expandedBytesMax), items);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.synap.protocol.rdb;
 
+import io.synap.protocol.error.ErrorCode;
+import io.synap.protocol.error.SynapException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -33,6 +35,9 @@ final class RdbInput {
     /** The bytes before those in the buffer. */
     private long passed;
 
+    private long expandedBytes;
+    private long expandedBytesMax = Long.MAX_VALUE;
+
     /**
      * @param size no more than this is taken from the stream
      * @param stringBytesMax no larger string is held in memory
@@ -42,6 +47,12 @@ final class RdbInput {
         this.size = size;
         this.stringBytesMax = stringBytesMax;
         this.buffer = new byte[Math.clamp(size, 1, BUFFER_BYTES)];
+    }
+
+    /** Limits the total size of the compressed strings after decompression. Above it, a read throws LIMIT_REACHED. */
+    RdbInput expandingAtMost(long bytes) {
+        expandedBytesMax = bytes;
+        return this;
     }
 
     int stringBytesMax() {
@@ -189,6 +200,12 @@ final class RdbInput {
 
     /** LZF is a sequence of literal runs, and of copies of earlier output. */
     private byte[] expanded(long stored, int length) {
+        expandedBytes += length;
+        if (expandedBytes > expandedBytesMax) {
+            throw new SynapException(
+                    ErrorCode.LIMIT_REACHED,
+                    "the payload has more than " + (expandedBytesMax >> 20) + " MiB after decompression");
+        }
         byte[] plain = new byte[length];
         long last = position() + stored;
         int done = 0;

@@ -38,6 +38,9 @@ public final class KeyDumpRestorer {
     /** By {@link RdbValueElement#bytes}. It limits how long the shard is locked, also for a payload that is highly compressed. */
     private static final long CONTENT_BYTES_MAX = (64 << 20) + RdbValueElement.OVERHEAD_BYTES;
 
+    /** It also counts what is no content, such as the removed events of a stream. */
+    private static final long EXPANDED_BYTES_MAX = 128 << 20;
+
     /** A payload that has no larger part needs little heap. */
     private static final int SMALL_BYTES = 1 << 20;
 
@@ -118,7 +121,7 @@ public final class KeyDumpRestorer {
 
     private static void read(NativeRange payload, int partBytesMax, Consumer<RdbValueElement> items) {
         try {
-            RdbDumpPayload.readValue(payload, partBytesMax, items);
+            RdbDumpPayload.readValue(payload, partBytesMax, EXPANDED_BYTES_MAX, items);
         } catch (RdbException damaged) {
             throw badFormat();
         }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +123,31 @@ final class DumpRestoreTest {
             }
             peers.same("RESTORE", "k", "0", text(RdbDumpPayload.ofLibraries(List.of(name))), "REPLACE");
             assertThat(new RedisSampleData(ours).content()).isEqualTo(before);
+        }
+    }
+
+    /** Removed events and skipped strings are no content, but their decompression blocks the event loop too. */
+    @Test
+    void payloadThatExpandsTooFarIsRefused() throws IOException {
+        int copies = 4_000;
+        int strings = 130;
+        ByteBuffer payload = ByteBuffer.allocate(2 << 20);
+        // The value of a module, whose strings are read and discarded.
+        payload.put(new byte[] {7, 0});
+        for (int i = 0; i < strings; i++) {
+            payload.put(new byte[] {5, (byte) 0xc3, (byte) 0x80}).putInt(2 + 3 * copies);
+            payload.put((byte) 0x80).putInt(1 + 264 * copies).put(new byte[] {0, 'a'});
+            for (int copy = 0; copy < copies; copy++) {
+                payload.put(new byte[] {(byte) 0xe0, (byte) 0xff, 0});
+            }
+        }
+        payload.put(new byte[] {0, 10, 0}).order(ByteOrder.LITTLE_ENDIAN);
+        payload.putLong(Crc64.update(0, payload.slice(0, payload.position())));
+
+        try (RedisComparisonFixture peers = RedisComparisonFixture.redis(2)) {
+            assertThat(peers.ours().call("RESTORE", "k", "0", text(Arrays.copyOf(payload.array(), payload.position()))))
+                    .startsWith("-LIMITREACHED")
+                    .contains("128 MiB");
         }
     }
 
