@@ -74,6 +74,8 @@ final class HttpResponseWriter {
      */
     Runnable prepare(HttpServerExchange exchange) {
         exchange.body.release();
+        // It refers to the parsed body.
+        exchange.rewritten = null;
         if (exchange.largeBody == null && exchange.prepared == null) {
             exchange.prepared = exchange.out().toBuffer();
         }

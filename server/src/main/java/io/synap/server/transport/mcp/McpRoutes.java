@@ -206,7 +206,9 @@ public final class McpRoutes implements SubscriptionTransport {
         if (!JsonRpcRequest.isObjectOrNothing(arguments)) {
             throw JsonRpcRequest.invalid("params.arguments must be an object");
         }
-        exchange.endsWaitsAt(() -> waits.add(exchange.identity(), request.id()));
+        // The exchange must not keep the whole request while its reply waits for a commit.
+        JsonNode id = request.id();
+        exchange.endsWaitsAt(() -> waits.add(exchange.identity(), id));
         new McpToolCall(exchange, request, tool, metrics, settings)
                 .start(loop.commands(), arguments.isObject() ? arguments : object());
     }
