@@ -10,6 +10,8 @@ import io.synap.client.room.From;
 import io.synap.client.room.GroupSettings;
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.ReadOptions;
+import io.synap.client.transport.Caller;
+import io.synap.client.wire.Arguments;
 import io.synap.client.work.Worker;
 import io.synap.server.Eventually;
 import io.synap.server.core.account.AccountWriter;
@@ -160,6 +162,49 @@ final class NarrowGrantTest {
                     .asString()
                     .contains("secret")
                     .endsWith("+OK\r\n");
+        }
+    }
+
+    @Test
+    void aBlockedCommandEndsWithAGrantThatIsWithdrawnBeforeTheNextCheck() throws IOException {
+        try (RespClient root = redis(ADMIN_KEY);
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.respPort())) {
+            assertThat(root.call("ACL", "SETUSER", "popper", "on", "~open", "+@read", "+@write"))
+                    .isEqualTo("OK");
+            String login = "AUTH " + key("popper", "*", "kv").secret() + "\r\n";
+            socket.setSoTimeout(REPLY_MILLIS_MAX);
+            socket.getOutputStream().write(login.getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream().readNBytes(5)).asString().isEqualTo("+OK\r\n");
+
+            assertThat(root.call("ACL", "SETUSER", "popper", "~secret")).isEqualTo("OK");
+            socket.getOutputStream().write("PING\r\nBLPOP secret 0\r\n".getBytes(StandardCharsets.UTF_8));
+            // BLPOP waits by then, unless a check has already closed the connection.
+            assertThat(socket.getInputStream().readNBytes(7)).asString().isIn("+PONG\r\n", "");
+            assertThat(root.call("ACL", "SETUSER", "popper", "resetkeys", "~open"))
+                    .isEqualTo("OK");
+
+            // Ends when the server closes the connection.
+            assertThat(socket.getInputStream().readAllBytes()).isEmpty();
+        }
+    }
+
+    @Test
+    void onlyAKeyThatIsAnAdministratorCreatesKeys() throws IOException {
+        String administrator = key("", "admin", "admin").secret();
+        String other = key("", "*", "kv").secret();
+        Arguments wanted = Arguments.none().text("name", "created").text("username", "owner");
+        try (RespClient root = redis(ADMIN_KEY)) {
+            assertThat(root.call("ACL", "SETUSER", "owner", "on")).isEqualTo("OK");
+        }
+        try (SynapClient allowed = client(() -> administrator);
+                SynapClient refused = client(() -> other)) {
+            assertThat(Caller.await(allowed.command("apikey.create", wanted))
+                            .get("key")
+                            .get("key")
+                            .text())
+                    .startsWith("synap_");
+            assertThatThrownBy(() -> Caller.await(refused.command("apikey.create", wanted)))
+                    .hasMessageContaining("only an administrator");
         }
     }
 

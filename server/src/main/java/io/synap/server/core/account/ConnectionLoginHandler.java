@@ -52,7 +52,7 @@ public final class ConnectionLoginHandler {
     }
 
     private static void identified(CommandCall call, SubscriberSession session, ClientIdentity identity) {
-        session.client().identity(identity, session.hasSubscriptions());
+        session.client().identity(identity, session.hasSubscriptionsOrWaits());
         call.out().beginObject().name("success").flag(true);
         call.out().name("user").text(identity.user()).endObject();
     }

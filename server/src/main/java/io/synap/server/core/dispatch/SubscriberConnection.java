@@ -17,8 +17,8 @@ public interface SubscriberConnection {
 
     SubscriptionRegistry subscriptions();
 
-    /** Whether it has any subscription, also one that its path has opened. */
-    boolean hasSubscriptions();
+    /** Whether it has any subscription, also one that its path has opened, or a command that waits for data. */
+    boolean hasSubscriptionsOrWaits();
 
     int subscriptionsMax();
 

@@ -17,7 +17,7 @@ public interface SubscriberSession {
     /** The client of the connection. */
     ConnectionAuthState client();
 
-    boolean hasSubscriptions();
+    boolean hasSubscriptionsOrWaits();
 
     /** The subscription of that name; null if it does not exist. */
     @Nullable

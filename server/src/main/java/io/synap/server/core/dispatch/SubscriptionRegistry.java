@@ -40,8 +40,8 @@ public final class SubscriptionRegistry implements SubscriberSession {
     }
 
     @Override
-    public boolean hasSubscriptions() {
-        return connection.hasSubscriptions();
+    public boolean hasSubscriptionsOrWaits() {
+        return connection.hasSubscriptionsOrWaits();
     }
 
     @Override

@@ -56,7 +56,7 @@ public final class ConnectionAuthState {
     /**
      * Sets who the client is after it has authenticated on an open connection.
      *
-     * @param isSubscribed whether it has subscriptions. If it could do something else before, {@link #hasChanged} reports that,
+     * @param isSubscribed whether it has subscriptions or waiting commands. If it could do something else before, {@link #hasChanged} reports that,
      *     because they were opened with other permissions
      */
     public void identity(ClientIdentity known, boolean isSubscribed) {
@@ -65,7 +65,10 @@ public final class ConnectionAuthState {
         hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !seen.equals(before));
     }
 
-    /** A subscription opens. If the permissions differ from the last check, {@link #hasChanged} reports that even after they have returned. */
+    /**
+     * A subscription opens, or a command starts to wait. If the permissions differ from the last check, {@link #hasChanged} reports
+     * that even after they have returned.
+     */
     public void noteSubscription() {
         hasStaleSubscriptions |= !identity.rights().equals(seen);
     }

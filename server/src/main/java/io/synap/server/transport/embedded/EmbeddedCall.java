@@ -123,7 +123,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     public final ConnectionAuthState who() {
-        return EmbeddedConnection.CLIENT;
+        return transport.connection().client();
     }
 
     @Override

@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The connection between an embedded client and its subscriptions. Confined to the client's loop. */
 final class EmbeddedConnection implements SubscriberConnection {
-    /** A client in the server's process may do everything. */
-    static final ConnectionAuthState CLIENT = new ConnectionAuthState(ClientIdentity.OPEN, "");
-
     /** The events a source may send per capacity check. */
     private static final int EVENTS_MAX = 256;
 
@@ -28,6 +25,9 @@ final class EmbeddedConnection implements SubscriberConnection {
 
     private final EmbeddedTransport transport;
     private final EmbeddedEventLoop loop;
+    /** The permissions are those of {@link EmbeddedTransport#identity}. */
+    private final ConnectionAuthState client = new ConnectionAuthState(ClientIdentity.OPEN, "");
+
     private final SubscriptionRegistry subscriptions = new SubscriptionRegistry(this);
     /** Events since the last flush. */
     private List<Sent> sent = new ArrayList<>();
@@ -49,11 +49,11 @@ final class EmbeddedConnection implements SubscriberConnection {
 
     @Override
     public ConnectionAuthState client() {
-        return CLIENT;
+        return client;
     }
 
     @Override
-    public boolean hasSubscriptions() {
+    public boolean hasSubscriptionsOrWaits() {
         return subscriptions.size() > 0;
     }
 

@@ -119,6 +119,8 @@ final class HttpRequestDispatcher {
             replies.abandon(exchange);
             return;
         }
+        // A change of permissions before this request is no reason to end it.
+        var _ = exchange.who().hasChanged();
         // Other requests have used it during a slow login.
         out.clear();
         try {

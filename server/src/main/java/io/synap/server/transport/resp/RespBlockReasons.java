@@ -163,6 +163,7 @@ public final class RespBlockReasons {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
+        connection.client().who().noteSubscription();
         suspension = started;
         add(SUSPENDED);
         return started;

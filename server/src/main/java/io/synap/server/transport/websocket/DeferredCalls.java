@@ -34,6 +34,11 @@ final class DeferredCalls {
         return Math.min(awaitingData.size(), UNCOUNTED_WAITS_MAX);
     }
 
+    /** Whether a call waits for data on this node. The node that executes a forwarded call checks its permissions. */
+    boolean hasLocalWait() {
+        return awaitingData.stream().anyMatch(WebSocketCall::waitsLocally);
+    }
+
     boolean hasOtherThanLogin() {
         return all.stream().anyMatch(each -> !each.commandName().equals("connection.auth"));
     }

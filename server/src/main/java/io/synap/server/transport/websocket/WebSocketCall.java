@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 abstract class WebSocketCall extends ConnectionCommandCall {
     final WebSocketConnection connection;
     private BufferedResultEncoder out;
+    private boolean waitsLocally;
 
     WebSocketCall(WebSocketConnection connection) {
         this.connection = connection;
@@ -88,7 +89,14 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     protected void awaitsData() {
+        waitsLocally = true;
+        who().noteSubscription();
         connection.commands().deferred().awaitsData(this);
+    }
+
+    /** Whether it was authorized on this node, and waits for data. */
+    final boolean waitsLocally() {
+        return waitsLocally;
     }
 
     @Override

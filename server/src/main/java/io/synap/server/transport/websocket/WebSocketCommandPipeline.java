@@ -392,6 +392,10 @@ final class WebSocketCommandPipeline {
         return connection.subscriptions() > 0 || (deferred != null && deferred.hasOtherThanLogin());
     }
 
+    boolean hasLocalWait() {
+        return deferred != null && deferred.hasLocalWait();
+    }
+
     /** Whether the connection has no work but changes of accounts, which are answered even if they end its permissions. */
     boolean onlyChangesAccounts() {
         return deferred != null && deferred.hasOnlyChangesOfAccounts() && connection.subscriptions() == 0;

@@ -30,8 +30,8 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
     }
 
     @Override
-    public boolean hasSubscriptions() {
-        return connection.subscriptions() > 0;
+    public boolean hasSubscriptionsOrWaits() {
+        return connection.subscriptions() > 0 || connection.commands().hasLocalWait();
     }
 
     @Override

@@ -9,11 +9,15 @@ import io.synap.server.core.command.AccessControl;
 import io.synap.server.core.security.DelayedAuthenticator;
 import io.synap.server.core.security.PermissionGrant;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The ways by which the client of a WebSocket authenticates. */
@@ -131,6 +135,76 @@ class WebSocketLoginTest {
                     .toCompletableFuture()
                     .join();
             assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
+        }
+    }
+
+    private static String receive(String queue) {
+        return "{'queue':'" + queue + "','consumer':'c','wait_ms':60000}";
+    }
+
+    private static void grant(String user, String... resources) {
+        List<PermissionGrant> grants = Stream.of(resources)
+                .map(each -> PermissionGrant.of(each, List.of("*")))
+                .toList();
+        lab.accounts
+                .changes()
+                .setRights(new Author("root", ""), user, List.of(), grants)
+                .toCompletableFuture()
+                .join();
+    }
+
+    private static String basic(String user) {
+        byte[] pair = (user + ":" + AccountFixture.PASSWORD).getBytes(StandardCharsets.UTF_8);
+        return "Authorization: Basic " + Base64.getEncoder().encodeToString(pair);
+    }
+
+    @Test
+    void aWaitingCommandEndsWhenTheClientLogsInWithOtherPermissions() throws IOException {
+        var _ = lab.user("yan", PermissionGrant.of("queue", List.of("*")));
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("yan"))) {
+            client.command("queue.create", "{'queue':'first'}");
+            assertThat(client.readText()).contains("'success':true");
+            client.command("queue.receive", receive("first"));
+            client.command("connection.auth", "{'token':'" + lab.key(AccountFixture.granted("other*"), 0) + "'}");
+
+            assertThat(client.readText()).contains("'success':true");
+            assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
+        }
+    }
+
+    @Test
+    void aWaitingCommandEndsWithAGrantThatIsWithdrawnBeforeTheNextCheck() throws IOException {
+        var _ = lab.user("xia", PermissionGrant.of("kv", List.of("*")));
+        try (RawWebSocketClient client = RawWebSocketClient.open(server, "/ws", basic("xia"))) {
+            grant("xia", "kv", "queue");
+            client.command("queue.create", "{'queue':'second'}");
+            assertThat(client.readText()).contains("'success':true");
+            client.command("queue.receive", receive("second"));
+            client.text(GET);
+            RawWebSocketClient.Frame next = client.read();
+            grant("xia", "kv");
+
+            // A check can precede the reply.
+            assertThat((next.opcode() == RawWebSocketClient.CLOSE ? next : client.read()).opcode())
+                    .isEqualTo(RawWebSocketClient.CLOSE);
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void aRequestOutlastsAChangeOfPermissionsThatPrecedesIt() throws IOException {
+        var _ = lab.user("wes", PermissionGrant.of("kv", List.of("*")));
+        String head = " HTTP/1.1\r\nHost: localhost\r\n" + basic("wes") + "\r\n";
+        String pop = "{\"command\":\"list.blpop\",\"payload\":{\"keys\":[\"none\"],\"wait_ms\":1200}}";
+        try (Socket socket = server.connect()) {
+            socket.getOutputStream().write(("HEAD /api/v1/kv/none" + head + "\r\n").getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream().read()).isPositive();
+            grant("wes", "kv", "queue");
+            String poll = "POST /api/v1/command" + head + "Connection: close\r\nContent-Length: " + pop.length()
+                    + "\r\n\r\n" + pop;
+            socket.getOutputStream().write(poll.getBytes(StandardCharsets.UTF_8));
+
+            assertThat(socket.getInputStream().readAllBytes()).asString().contains("\"success\":true");
         }
     }
 
