@@ -47,6 +47,8 @@ final class ConsumerGroupStore {
     /** Removed groups that are not freed yet, in the order of their removal. */
     private final ArrayDeque<Gone> freed = new ArrayDeque<>();
 
+    final DeletedGroupDeliveries deleted = new DeletedGroupDeliveries();
+
     private volatile int count;
     private int lastNumber;
     /** Only while an image is restored: blocks by the number of their group. */
@@ -300,6 +302,7 @@ final class ConsumerGroupStore {
         units.remove(group);
         unschedule(group);
         groups.remove(group.number);
+        deleted.add(group);
         count = groups.size();
         memory.used(-group.usedBytes());
         freed.add(new Gone(group, group.ledger.retire()));

@@ -12,14 +12,16 @@ import org.jspecify.annotations.Nullable;
 /** Executes operations that create and change groups and their consumers. Confined to its shard's lock. */
 final class GroupAdminExecutor {
     /** The parameters of a new group. */
-    private record Creation(Config config, Start start, long entriesRead, boolean makesRoom, int groupsMax) {
+    private record Creation(
+            Config config, Start start, long entriesRead, boolean makesRoom, int groupsMax, long lastDelivery) {
         static Creation read(OperationBodyReader body) {
             return new Creation(
                     SharedGroupOperationCodec.readConfig(body),
                     SharedGroupOperationCodec.readStart(body),
                     body.getLong(),
                     body.getByte() != 0,
-                    body.getInt());
+                    body.getInt(),
+                    body.hasMore() ? body.getLong() : 0);
         }
     }
 
@@ -51,6 +53,7 @@ final class GroupAdminExecutor {
         SharedConsumerGroup group = space.create(room, RawMemory.toArray(name, length), wanted.config());
         place(group, wanted.start());
         group.entriesRead = wanted.entriesRead();
+        group.deliveryCounter = wanted.lastDelivery();
         if (wanted.config().protectsEvents()) {
             rooms.protectionChanged(room);
         }

@@ -129,6 +129,11 @@ public final class ShardStreamStore implements DataTypeStore {
         return groups.count();
     }
 
+    /** The number of the last delivery of a deleted shared group; 0 if none is remembered. */
+    public long lastDeliveryOfDeleted(byte[] room, byte[] group) {
+        return groups.deleted.lastDelivery(room, group);
+    }
+
     /**
      * Keeps the fields of a large event readable after the lock is released; positions are those of
      * {@link StreamEventFieldCursor}.

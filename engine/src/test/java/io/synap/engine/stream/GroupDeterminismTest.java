@@ -119,7 +119,8 @@ final class GroupDeterminismTest {
         Bytes group = group();
         Bytes consumer = consumer();
         return switch (random.nextInt(60)) {
-            case 0, 1, 2 -> new SharedGroupOperation.Create(room, group, config(), new Start.First(), -1, true, 10);
+            case 0, 1 -> new SharedGroupOperation.Create(room, group, config(), new Start.First(), -1, true, 10);
+            case 2 -> new SharedGroupOperation.Create(room, group, config(), new Start.First(), -1, true, 10, 7);
             case 3 -> new SharedGroupOperation.Configure(room, group, config());
             case 4 ->
                 random.nextInt(8) == 0

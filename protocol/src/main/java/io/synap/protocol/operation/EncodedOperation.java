@@ -46,7 +46,8 @@ public final class EncodedOperation {
     /** The feature level that a reader of the operation must understand. */
     public static int level(long operation) {
         byte type = type(operation);
-        if (type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation)) {
+        if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
+                || (type == OperationType.SHARED_CREATE && SharedGroupOperationCodec.continuesDeliveries(operation))) {
             return OperationType.HISTORY_LEVEL;
         }
         return Math.max(database(operation) != 0 ? 2 : 1, OperationType.level(type));

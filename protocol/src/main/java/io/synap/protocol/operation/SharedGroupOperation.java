@@ -129,10 +129,30 @@ public sealed interface SharedGroupOperation extends Operation {
      * @param entriesRead how many of the room's events count as read; -1 for unknown
      * @param makesRoom whether a missing room is created
      * @param groupsMax how many groups the room may have, this one included
+     * @param lastDelivery its deliveries are numbered after this one; above 0 it needs feature level 7
      */
     record Create(
-            Bytes room, Bytes group, Config config, Start start, long entriesRead, boolean makesRoom, int groupsMax)
-            implements SharedGroupOperation {}
+            Bytes room,
+            Bytes group,
+            Config config,
+            Start start,
+            long entriesRead,
+            boolean makesRoom,
+            int groupsMax,
+            long lastDelivery)
+            implements SharedGroupOperation {
+        /** A group whose first delivery has the number 1. */
+        public Create(
+                Bytes room,
+                Bytes group,
+                Config config,
+                Start start,
+                long entriesRead,
+                boolean makesRoom,
+                int groupsMax) {
+            this(room, group, config, start, entriesRead, makesRoom, groupsMax, 0);
+        }
+    }
 
     /** Moves the group's read position; pending events stay pending. */
     record SetPosition(Bytes room, Bytes group, Start start, long entriesRead) implements SharedGroupOperation {}

@@ -50,6 +50,11 @@ public final class SharedGroupOperationCodec {
         return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
     }
 
+    /** Whether a CREATE continues the delivery numbers of a deleted group. */
+    static boolean continuesDeliveries(long operation) {
+        return decode(operation) instanceof SharedGroupOperation.Create create && create.lastDelivery() != 0;
+    }
+
     static int lengthMax(SharedGroupOperation operation) {
         return written(operation).length();
     }
@@ -79,6 +84,9 @@ public final class SharedGroupOperationCodec {
                 writer.putLong(create.entriesRead())
                         .putByte(bit(create.makesRoom()))
                         .putInt(create.groupsMax());
+                if (create.lastDelivery() != 0) {
+                    writer.putLong(create.lastDelivery());
+                }
             }
             case SharedGroupOperation.SetPosition set -> {
                 writeStart(writer, set.start());
@@ -228,7 +236,8 @@ public final class SharedGroupOperationCodec {
                         readStart(body),
                         body.getLong(),
                         body.getByte() != 0,
-                        body.getInt());
+                        body.getInt(),
+                        body.hasMore() ? body.getLong() : 0);
             case OperationType.SHARED_SET_POSITION ->
                 new SharedGroupOperation.SetPosition(room, group, readStart(body), body.getLong());
             case OperationType.SHARED_DELETE -> new SharedGroupOperation.Delete(room, group);

@@ -9,12 +9,19 @@ import io.synap.server.Eventually;
 import io.synap.server.core.account.SystemRecordAccountStore;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.StreamEntryID;
+import redis.clients.jedis.params.XReadGroupParams;
 
 /** Data that a later version has written is not used. */
 @Timeout(120)
@@ -55,5 +62,40 @@ class FeatureLevelTest {
         Files.delete(folder.resolve("FEATURE_LEVEL"));
         assertRefused();
         assertThat(folder.resolve("FEATURE_LEVEL")).exists();
+    }
+
+    @Test
+    void aGroupThatContinuesItsReceiptsRaisesTheLevel() throws IOException, InterruptedException {
+        assumeFalse(DelayedQuorum.EVERYWHERE, "with a late majority no use raises the level");
+        SynapServer server = start();
+        try (Jedis client = new Jedis("127.0.0.1", server.respPort(), 60_000);
+                HttpClient http = HttpClient.newHttpClient()) {
+            FeatureLevel level = server.storage().node().featureLevel();
+            client.xadd("room", StreamEntryID.NEW_ENTRY, Map.of("data", "a"));
+            for (int round = 0; round < 2; round++) {
+                client.xgroupCreate("room", "group", new StreamEntryID(), false);
+                client.xreadGroup(
+                        "group",
+                        "c",
+                        new XReadGroupParams(),
+                        Map.of("room", StreamEntryID.XREADGROUP_UNDELIVERED_ENTRY));
+                client.xgroupDestroy("room", "group");
+            }
+            // Raises of the level are ordered, so one by XGROUP would come before this one.
+            client.sadd("s", "a");
+            Eventually.until(() -> level.allows(2));
+            assertThat(level.get()).isEqualTo(2);
+
+            URI group =
+                    URI.create("http://127.0.0.1:" + TestServer.httpPort(server) + "/api/v1/streams/room/groups/group");
+            HttpRequest create = HttpRequest.newBuilder(group)
+                    .PUT(HttpRequest.BodyPublishers.ofString("{}"))
+                    .build();
+            assertThat(http.send(create, HttpResponse.BodyHandlers.discarding()).statusCode())
+                    .isEqualTo(201);
+            Eventually.until(() -> level.allows(FeatureLevel.CONTINUED_DELIVERIES));
+        } finally {
+            server.close();
+        }
     }
 }

@@ -41,6 +41,9 @@ public final class FeatureLevel {
     /** The level from which members know volatile-lru, volatile-lfu, volatile-random and allkeys-random. */
     public static final int EVICTION_POLICIES = 7;
 
+    /** The level from which a shared group continues the delivery numbers of a deleted one. */
+    public static final int CONTINUED_DELIVERIES = 7;
+
     private static final Logger LOG = LoggerFactory.getLogger(FeatureLevel.class);
     private static final String RECORD = "feature-level";
 

@@ -284,8 +284,7 @@ public final class RoomKeyspaceAdapter {
         for (StreamRoom room : rooms) {
             long operation = writer.begin(type, Bytes.of(room.name())).end();
             EncodedOperation.setDatabase(operation, room.database());
-            if (event != null
-                    && (node.leadership() == null || node.featureLevel().allows(2))) {
+            if (event != null && access.mayUseLevel(2)) {
                 event.writeTo(operation);
             }
             batch.add(operation);

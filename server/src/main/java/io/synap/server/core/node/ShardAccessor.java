@@ -179,6 +179,11 @@ public final class ShardAccessor {
         }
     }
 
+    /** Whether operations of a feature level are accepted. A server without a cluster raises its level for them. */
+    public boolean mayUseLevel(int level) {
+        return node.leadership() == null || node.featureLevel().allows(level);
+    }
+
     void ensureLevel(long operation) {
         node.featureLevel().use(EncodedOperation.level(operation), node.leadership() != null);
     }

@@ -14,6 +14,7 @@ import io.synap.protocol.operation.SharedGroupOperation.Config;
 import io.synap.protocol.operation.SharedGroupOperation.Start;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
 import io.synap.server.core.limit.RetainedHeapLimit;
+import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.core.node.ShardAccessor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -85,8 +86,27 @@ public final class SharedGroupService {
         if (access.sharedGroupCount() >= limits.groupsMax() && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
+        // Redis clients acknowledge by id, so their groups do not raise the feature level for receipts.
+        boolean continues = !config.equals(plain()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
-                Bytes.of(room), name(group), config, start, entriesRead, createRoom, limits.groupsMax()));
+                Bytes.of(room),
+                name(group),
+                config,
+                start,
+                entriesRead,
+                createRoom,
+                limits.groupsMax(),
+                continues ? lastDeliveryOfDeleted(room, group) : 0));
+    }
+
+    private long lastDeliveryOfDeleted(NativeRange room, NativeRange group) {
+        try {
+            return access.open(room.address(), room.length())
+                    .streams()
+                    .lastDeliveryOfDeleted(room.toArray(), group.toArray());
+        } finally {
+            access.close();
+        }
     }
 
     private boolean exists(NativeRange room, NativeRange group) {
