@@ -260,7 +260,10 @@ public final class TopicService {
         }
     }
 
-    /** Adds operations that reset what a topic's groups committed for this partition in the locked shards. */
+    /**
+     * Adds operations that reset what a topic's groups committed for this partition in the locked shards. A reset also
+     * rejects later commits of the offsets that members have only read.
+     */
     private void addResets(Bytes room, long locked) {
         int partition = TopicPartitioner.partitionOfRoom(room.toArray());
         if (partition < 0) {
@@ -279,7 +282,8 @@ public final class TopicService {
                 ExclusiveGroupState group = shards.lockedGroup(name);
                 if (group != null
                         && partition < group.partitions()
-                        && group.committed().get(partition) > 0) {
+                        && (group.committed().get(partition) > 0
+                                || !group.members().isEmpty())) {
                     batch.add(new TopicOperation.ResetOffsets(name, List.of(new PartitionOffset(partition, 0))));
                 }
             }

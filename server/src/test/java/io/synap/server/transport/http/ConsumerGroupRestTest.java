@@ -133,6 +133,24 @@ final class ConsumerGroupRestTest {
         assertThat(transcript.ask("POST " + group + "/offsets/commit", commit)).contains("STALE_GENERATION");
     }
 
+    @Test
+    void aMembersFirstCommitDoesNotSkipTheEventsOfARecreatedPartition() {
+        String group = "/api/v1/consumer-groups/of-unread";
+        String events = "POST /api/v1/streams/unread%2F0/events";
+        assertThat(transcript.ask("POST /api/v1/topics/unread", "{'num_partitions':1}"))
+                .startsWith("201");
+        assertThat(transcript.ask(events, "{'event':'a'}")).startsWith("201");
+        assertThat(transcript.ask("POST " + group, "{'topic':'unread'}")).startsWith("201");
+        assertThat(transcript.ask("POST " + group + "/members", "{'member_id':'m'}"))
+                .contains("'generation':1,");
+        assertThat(transcript.ask("DELETE /api/v1/streams/unread%2F0", "")).startsWith("204");
+        makeARoomWithAnEvent("unread%2F0");
+
+        String commit = "{'partition_id':0,'offset':1,'member_id':'m','generation':1}";
+        assertThat(transcript.ask("POST " + group + "/offsets/commit", commit)).contains("STALE_GENERATION");
+        assertThat(transcript.ask("GET " + group + "/offsets/0", "")).contains("'lag':1}");
+    }
+
     private void makeARoomWithAnEvent(String room) {
         assertThat(transcript.ask("PUT /api/v1/streams/" + room, "")).startsWith("201");
         assertThat(transcript.ask("POST /api/v1/streams/" + room + "/events", "{'event':'e'}"))
