@@ -48,16 +48,30 @@ final class KeyEvictor {
 
     /**
      * Evicts until enough memory is free, and returns whether it is. Nothing is evicted if even the eviction of all
-     * keys would not be enough.
+     * keys of the available shards would not be enough.
      *
      * @param free the free memory; negative above the maximum
      * @param spared a key that is not evicted; 0 for none
      */
     boolean freeMemory(long need, long free, long spared, int sparedLength, ShardAccessor access) {
         EvictionPolicy policy = budget.effectivePolicy();
-        if (need - free > evictableBytes(policy, spared, sparedLength, access)) {
-            return false;
+        return need - free <= evictableBytes(policy, spared, sparedLength, access)
+                && evict(need, free, policy, spared, sparedLength, access);
+    }
+
+    /**
+     * Evicts for what transactions have already stored. They were admitted against the keys of all shards, so it evicts
+     * even if the available shards cannot free enough; otherwise memory would grow while a script runs.
+     */
+    void freeOvercommitted(long need, long free, ShardAccessor access) {
+        EvictionPolicy policy = budget.effectivePolicy();
+        if (need - free <= node.engine().evictableBytes(policy)) {
+            var _ = evict(need, free, policy, 0, 0, access);
         }
+    }
+
+    private boolean evict(
+            long need, long free, EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
         long freed = 0;
         int misses = 0;
         for (int done = 0; free + freed < need && (freed < need || done < BEYOND_NEED_MAX); done++) {
@@ -83,11 +97,18 @@ final class KeyEvictor {
     }
 
     private long evictableBytes(EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
-        long bytes = node.engine().evictableBytes(policy);
+        long bytes = 0;
+        for (int index = 0; index < HashSlots.SHARDS; index++) {
+            Shard each = node.shard(index);
+            bytes += isAvailable(each) ? each.databases().evictableBytes(policy) : 0;
+        }
         if (bytes == 0 || spared == 0) {
             return bytes;
         }
         Shard shard = node.shard(HashSlots.shardOf(spared, sparedLength));
+        if (!isAvailable(shard)) {
+            return bytes;
+        }
         access.acquire(shard);
         try {
             long entry = shard.peek(spared, sparedLength, access.now());
@@ -130,13 +151,17 @@ final class KeyEvictor {
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = (from + i) % HashSlots.SHARDS;
             Shard shard = node.shard(index);
-            if (shard.isServed()
-                    && !shard.locking().isHeldLong()
+            if (isAvailable(shard)
                     && (policy.isVolatile() ? shard.databases().expiringKeyCount() : shard.keyCount()) > 0) {
                 return index;
             }
         }
         return -1;
+    }
+
+    /** Whether keys can be evicted from a shard: it is served here, and no script holds it. It takes no lock. */
+    private static boolean isAvailable(Shard shard) {
+        return shard.isServed() && !shard.locking().isHeldLong();
     }
 
     private long encodeDelete(long entry) {

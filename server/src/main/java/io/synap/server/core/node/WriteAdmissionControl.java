@@ -345,7 +345,7 @@ final class WriteAdmissionControl {
                 refresh();
             }
             if (free < 0 && free != NOTHING) {
-                var _ = eviction.freeMemory(need, free + need, 0, 0, access);
+                eviction.freeOvercommitted(need, free + need, access);
             }
         } catch (SynapException refused) {
             // The log is full, or the node does not write any more. The next batch tries again.

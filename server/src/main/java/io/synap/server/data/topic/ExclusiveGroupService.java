@@ -57,16 +57,18 @@ public final class ExclusiveGroupService {
             long sessionTimeoutMillis) {
         TopicShardLookup.checkName(group, "a group's name");
         checkSession(sessionTimeoutMillis);
-        if (RetainedHeapLimit.isReached() && find(group) == null) {
-            throw RetainedHeapLimit.refusal();
-        }
-        if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax() && find(group) == null) {
-            throw StreamLimits.tooManyGroups(limits.groupsMax());
-        }
         access.ensureServing();
         boolean isShared = source == Source.TOPIC && shards.replicated(sourceName) != null;
         long locked = shards.shardOf(group) | (isShared ? 0 : shards.shardOf(sourceName));
         access.ensureServed(locked);
+        // Before all limits, because a worker creates its group at each start.
+        if (find(group) != null) {
+            throw new SynapException(ErrorCode.GROUP_EXISTS);
+        }
+        RetainedHeapLimit.check();
+        if (shards.count(shard -> shard.topics().groupCount()) >= limits.groupsMax()) {
+            throw StreamLimits.tooManyGroups(limits.groupsMax());
+        }
         access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
         access.begin(locked);
         try {

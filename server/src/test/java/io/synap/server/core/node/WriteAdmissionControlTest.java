@@ -1,6 +1,7 @@
 package io.synap.server.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.engine.EngineOptions;
 import io.synap.engine.StorageEngine;
@@ -8,6 +9,7 @@ import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.kv.EvictionPolicy;
 import io.synap.engine.kv.KeyValueEntry;
 import io.synap.engine.kv.LruLfuMode;
+import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
@@ -27,6 +29,8 @@ import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.operation.TopicOperation;
+import io.synap.server.data.topic.TopicLimits;
+import io.synap.server.data.topic.TopicService;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -177,6 +181,40 @@ final class WriteAdmissionControlTest {
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
         creations.forEach(this::write);
         assertThat(engine.keyCount()).isEqualTo(1001);
+    }
+
+    @Test
+    void anExclusiveGroupThatExistsNeedsNoMemory() {
+        TopicService topics = new TopicService(access, new TopicLimits(64, 200, 40, 5));
+        topics.createTopic(ROOM, 1, new Settings(null, null, null, null));
+        Runnable create = () -> topics.groups()
+                .create(GROUP, TopicOperation.Source.TOPIC, ROOM, 0, TopicOperation.Strategy.RANGE, 60_000);
+        create.run();
+        fill(EvictionPolicy.NOEVICTION, 0);
+
+        assertThatThrownBy(create::run)
+                .isInstanceOfSatisfying(
+                        SynapException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.GROUP_EXISTS));
+    }
+
+    @Test
+    void nothingIsEvictedIfOnlyTheKeysOfAScriptsShardWouldBeEnough() {
+        fill(EvictionPolicy.ALLKEYS_LRU, 0);
+        int held = HashSlots.shardOf(Bytes.utf8("big").toArray());
+        assertThat(HashSlots.shardOf(Bytes.utf8("x").toArray())).isNotEqualTo(held);
+        ShardAccessor script = node.newAccess();
+        script.begin(1L << held);
+        ShardTransaction paused = script.pause();
+        try {
+            assertThat(write(set("x", BIG))).isEqualTo(ErrorCode.OUT_OF_MEMORY);
+            assertThat(node.evictedKeys()).isZero();
+            assertThat(write(set("x", BIG / 10))).isNull();
+        } finally {
+            script.resume(paused);
+            script.commit();
+        }
+        assertThat(write(set("x", BIG))).isNull();
     }
 
     @Test
