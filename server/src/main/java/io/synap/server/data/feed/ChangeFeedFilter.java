@@ -52,7 +52,7 @@ public final class ChangeFeedFilter {
     }
 
     boolean matches(OperationChangeDecoder what) {
-        if (!families.contains(what.family()) || (!allDatabases && what.database() != 0)) {
+        if (!families.contains(what.family()) || (!allDatabases && !what.affectsDatabaseZero())) {
             return false;
         }
         if (!rights.isUnlimited() && !mayRead(what)) {

@@ -92,6 +92,10 @@ final class OperationChangeDecoder {
         return EncodedOperation.database(operation);
     }
 
+    boolean affectsDatabaseZero() {
+        return database() == 0 || (type == OperationType.SWAP_DATABASES && EncodedOperation.argument(operation) == 0);
+    }
+
     /** Moves to the next change; false if there is none. */
     boolean next() {
         made = null;

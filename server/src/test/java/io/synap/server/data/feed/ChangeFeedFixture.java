@@ -38,7 +38,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
 
     private final StorageEngine engine;
     final NodePersistence kept;
-    private final DataNode node;
+    final DataNode node;
     public final ChangeFeed feed;
     private final ShardAccessor access;
     private final KvService commands;
