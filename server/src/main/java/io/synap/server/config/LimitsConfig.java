@@ -58,7 +58,10 @@ public record LimitsConfig(
                 about = "Maximum number of rooms, including partitions of topics.")
         int roomsMax,
 
-        @Setting(value = "10000", range = "1..1000000", about = "Maximum number of consumer groups.")
+        @Setting(
+                value = "10000",
+                range = "1..1000000",
+                about = "Maximum number of shared consumer groups, and of exclusive ones.")
         int groupsMax,
 
         @Setting(value = "1000", range = "1..100000", about = "Maximum number of partitions of a topic.")
