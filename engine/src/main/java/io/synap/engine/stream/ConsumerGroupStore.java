@@ -6,6 +6,7 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.image.CopyOnWriteUnitRegistry;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.KeyHash;
+import io.synap.engine.retry.DeletedGroupDeliveries;
 import io.synap.engine.retry.RedriveJob;
 import io.synap.engine.stream.ConsumerGroupImageCodec.PartlyRestoredGroup;
 import io.synap.protocol.error.ErrorCode;
@@ -302,7 +303,7 @@ final class ConsumerGroupStore {
         units.remove(group);
         unschedule(group);
         groups.remove(group.number);
-        deleted.add(group);
+        deleted.add(group.room.name(), group.name(), group.deliveryCounter);
         count = groups.size();
         memory.used(-group.usedBytes());
         freed.add(new Gone(group, group.ledger.retire()));

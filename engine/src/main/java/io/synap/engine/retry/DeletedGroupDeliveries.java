@@ -1,4 +1,4 @@
-package io.synap.engine.stream;
+package io.synap.engine.retry;
 
 import io.synap.engine.memory.KeyHash;
 import java.util.LinkedHashMap;
@@ -11,26 +11,25 @@ import java.util.SequencedMap;
  *
  * <p>It is not a part of the state: the operation that creates a group contains the number.
  */
-final class DeletedGroupDeliveries {
+public final class DeletedGroupDeliveries {
     private static final int REMEMBERED_MAX = 256;
 
     /** By a hash of both names, the oldest first. A collision only skips numbers. */
     private final SequencedMap<Long, Long> lastDeliveries = new LinkedHashMap<>();
 
-    void add(SharedConsumerGroup group) {
-        if (group.deliveryCounter == 0) {
+    /** @param last the number of the deleted group's last delivery; 0 if it had none */
+    public void add(byte[] room, byte[] group, long last) {
+        if (last == 0) {
             return;
         }
-        byte[] room = group.room.name();
-        lastDeliveries.putLast(
-                hash(room, group.name()), Math.max(group.deliveryCounter, lastDelivery(room, group.name())));
+        lastDeliveries.putLast(hash(room, group), Math.max(last, lastDelivery(room, group)));
         if (lastDeliveries.size() > REMEMBERED_MAX) {
             var _ = lastDeliveries.pollFirstEntry();
         }
     }
 
     /** 0 if no such group is remembered. */
-    long lastDelivery(byte[] room, byte[] group) {
+    public long lastDelivery(byte[] room, byte[] group) {
         return lastDeliveries.getOrDefault(hash(room, group), 0L);
     }
 
