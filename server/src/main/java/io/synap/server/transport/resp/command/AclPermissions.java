@@ -32,8 +32,8 @@ record AclPermissions(
     /** The permissions of the category {@code @all}. */
     static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
-    private static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
-    private static final List<PermissionDomain> WITH_KEYS =
+    static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
+    static final List<PermissionDomain> WITH_KEYS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
     /** No rights. */

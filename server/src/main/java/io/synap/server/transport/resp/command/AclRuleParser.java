@@ -1,6 +1,7 @@
 package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.User;
 import io.synap.server.core.security.PermissionGrant;
@@ -8,6 +9,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.command.AclPermissions.Keys;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -38,6 +40,9 @@ final class AclRuleParser {
     /** Whether keys or channels were added, which are worth nothing without commands. */
     private boolean adds;
 
+    /** The last rule that has reset keys or channels. */
+    private @Nullable String resetRule;
+
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
     private final Set<Keys> keys = new LinkedHashSet<>();
     private final Set<String> channels = new LinkedHashSet<>();
@@ -67,11 +72,11 @@ final class AclRuleParser {
             case "allkeys" -> addKeys("~*");
             case "allchannels" -> addChannel(AclPermissions.ALL);
             case "resetkeys" -> {
-                changesRights = true;
+                resetOthers(word, AclPermissions.WITH_KEYS);
                 keys.clear();
             }
             case "resetchannels" -> {
-                changesRights = true;
+                resetOthers(word, List.of(PermissionDomain.PUBSUB));
                 channels.clear();
             }
             case "allcommands" -> addCommands("+@all");
@@ -99,6 +104,24 @@ final class AclRuleParser {
         others.clear();
     }
 
+    private void resetOthers(String rule, List<PermissionDomain> domains) {
+        changesRights = true;
+        resetRule = rule;
+        others.removeIf(grant ->
+                domains.stream().anyMatch(each -> (grant.resource() + ":").startsWith(each.text() + ":")));
+    }
+
+    /** The action admin includes all others, and read includes inspect. */
+    private void withdrawFromOthers(Set<Permission> category) {
+        others.replaceAll(grant -> {
+            Set<Permission> left = new HashSet<>(
+                    grant.permissions().contains(Permission.ADMIN) ? AclPermissions.DATA : grant.permissions());
+            left.removeIf(each -> category.contains(each == Permission.INSPECT ? Permission.READ : each));
+            return new PermissionGrant(grant.resource(), left);
+        });
+        others.removeIf(grant -> grant.permissions().isEmpty());
+    }
+
     private void addWithSign(String rule) {
         if (!rule.startsWith(">") && !rule.startsWith("<") && rule.chars().anyMatch(Character::isWhitespace)) {
             // ACL LIST separates rules by spaces.
@@ -109,9 +132,18 @@ final class AclRuleParser {
                 if (password != null) {
                     throw refused(rule, "a user has one password");
                 }
+                if (rule.length() == 1) {
+                    throw refused(rule, "the password is empty");
+                }
                 password = rule.substring(1);
             }
-            case '<' -> removedPassword = rule.substring(1);
+            case '<' -> {
+                if (rule.substring(1).equals(password)) {
+                    password = null;
+                } else {
+                    removedPassword = rule.substring(1);
+                }
+            }
             case '~', '%' -> addKeys(rule);
             case '&' -> addChannel(rule.substring(1));
             case '+', '-' -> addCommands(rule);
@@ -175,6 +207,8 @@ final class AclRuleParser {
                 // Keys and channels of a user without commands need not be stored.
                 adds = false;
                 others.clear();
+            } else if (!category.contains(Permission.ADMIN)) {
+                withdrawFromOthers(category);
             }
         }
     }
@@ -199,6 +233,11 @@ final class AclRuleParser {
         if (deniesDangerous && addedCategory != null) {
             throw refused(
                     addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
+        }
+        if (resetRule != null
+                && others.stream().anyMatch(grant -> grant.resource().equals(AclPermissions.ALL))) {
+            throw refused(
+                    resetRule, "the user has a grant on *, which includes all keys and channels; begin with -@all");
         }
         AclPermissions rights = rights();
         if (adds && rights.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {

@@ -7,6 +7,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,6 +87,7 @@ final class AclRuleParserTest {
                 "~a +@admin",
                 "+@read",
                 ">one-password >another-one",
+                "resetpass >",
             })
     void whatCannotBeExpressedIsRefused(String rules) {
         assertThatThrownBy(() -> applied(NEW, rules)).isInstanceOf(SynapException.class);
@@ -107,6 +109,47 @@ final class AclRuleParserTest {
 
         assertThat(applied(user, "~a +@read -@admin").grants())
                 .noneMatch(grant -> grant.actions().contains("admin"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        kv:b        | write | ~a +@read +@write -@write | kv:a=read queue:a=read stream:a=read
+        kv:b        | admin | ~a +@read -@write         | kv:b=read kv:a=read queue:a=read stream:a=read
+        queue:b     | inspect | &a +@write -@read       | pubsub:a=write,configure
+        stream      | read  | resetkeys &a +@read       | pubsub:a=read
+        logs:b      | read  | resetkeys resetchannels   | logs:b=read
+        *           | read  | resetkeys -@all &a +@read | pubsub:a=read
+        """)
+    void withdrawalsApplyToOtherGrants(String resource, String action, String rules, String grants) {
+        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
+
+        assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
+                .containsExactly(grants.split(" ", -1));
+    }
+
+    @Test
+    void channelsWithMorePermissionsThanTheKeysAreReset() {
+        User user = applied(NEW, "%R~a &b +@read +@write");
+
+        assertThat(applied(user, "resetchannels").grants())
+                .noneMatch(grant -> grant.resource().startsWith("pubsub"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"resetkeys ~a +@read", "resetchannels"})
+    void resetIsRefusedBesideAGrantOnAllDomains(String rules) {
+        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of("*", List.of("read"))));
+
+        assertThatThrownBy(() -> applied(user, rules)).hasMessageContaining("-@all");
+    }
+
+    @Test
+    void passwordThatIsAddedAndRemovedIsNotSet() {
+        AclRuleParser rules = new AclRuleParser(AclPermissions.NONE);
+        rules.add(">long-password");
+        rules.add("<long-password");
+
+        assertThat(rules.password()).isEmpty();
     }
 
     private static User applied(User user, String words) {
