@@ -23,6 +23,9 @@ public final class KeyChangeNotifier {
 
     /** Is called on any thread, usually under the lock of a shard. It must not wait. */
     public interface Observer {
+        /** Whether it may learn of a change of the key, or of the room, with this name. */
+        boolean observes(Bytes name, int database, boolean isRoom);
+
         void changed(Bytes name, int database);
     }
 
@@ -49,7 +52,7 @@ public final class KeyChangeNotifier {
         public void fieldsExpired(long entry, boolean all) {
             if (!caches.isEmpty()) {
                 byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
-                notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0);
+                notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0, false);
             }
         }
     };
@@ -117,16 +120,17 @@ public final class KeyChangeNotifier {
             long at = EncodedOperation.value(operation);
             for (long end = at + EncodedOperation.valueLength(operation); at < end; ) {
                 int length = RawMemory.getUnsignedShort(at);
-                notifyCaches(shard, Bytes.of(RawMemory.toArray(at + Short.BYTES, length)), database);
+                notifyCaches(shard, Bytes.of(RawMemory.toArray(at + Short.BYTES, length)), database, false);
                 at += Short.BYTES + length;
             }
         } else if (OperationType.isOfDatabase(type) && !keepsValue(type)) {
             Bytes name =
                     Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
+            boolean isRoom = OperationType.isOfStreams(type);
             if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
-                watched.notifyObservers(shard, name, database, false);
+                watched.notifyObservers(shard, name, database, isRoom, false);
             }
-            notifyCaches(shard, name, database);
+            notifyCaches(shard, name, database, isRoom);
         }
     }
 
@@ -137,12 +141,16 @@ public final class KeyChangeNotifier {
                 || type == OperationType.ROOM_RESEAL;
     }
 
-    private void notifyCaches(int shard, Bytes name, int database) {
+    private void notifyCaches(int shard, Bytes name, int database, boolean isRoom) {
         if (tracked.hasAny(shard)) {
-            tracked.notifyObservers(shard, name, database, true);
+            tracked.notifyObservers(shard, name, database, isRoom, true);
         }
         if (!ofAllNames.isEmpty()) {
-            ofAllNames.forEach(cache -> cache.changed(name, database));
+            for (Cache cache : ofAllNames) {
+                if (cache.observes(name, database, isRoom)) {
+                    cache.changed(name, database);
+                }
+            }
         }
     }
 

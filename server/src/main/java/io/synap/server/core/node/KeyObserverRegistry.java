@@ -61,16 +61,26 @@ final class KeyObserverRegistry {
         }
     }
 
-    /** @param forgets whether the observers are removed */
-    void notifyObservers(int shard, Bytes name, int database, boolean forgets) {
+    /** @param forgets whether the notified observers are removed */
+    void notifyObservers(int shard, Bytes name, int database, boolean isRoom, boolean forgets) {
         var table = tables.get(shard);
         synchronized (table) {
             Set<KeyChangeNotifier.Observer> observers = table.get(name);
-            if (observers != null) {
-                observers.forEach(each -> each.changed(name, database));
-                if (forgets) {
-                    drop(shard, name);
+            if (observers == null) {
+                return;
+            }
+            for (var each = observers.iterator(); each.hasNext(); ) {
+                KeyChangeNotifier.Observer observer = each.next();
+                if (observer.observes(name, database, isRoom)) {
+                    observer.changed(name, database);
+                    if (forgets) {
+                        each.remove();
+                        bytes.addAndGet(-OBSERVER_BYTES);
+                    }
                 }
+            }
+            if (observers.isEmpty()) {
+                drop(shard, name);
             }
         }
     }
@@ -82,7 +92,9 @@ final class KeyObserverRegistry {
             if (table.isEmpty()) {
                 return false;
             }
-            notifyObservers(shard, table.firstEntry().getKey(), 0, true);
+            var oldest = table.firstEntry();
+            oldest.getValue().forEach(each -> each.changed(oldest.getKey(), 0));
+            drop(shard, oldest.getKey());
             return true;
         }
     }

@@ -25,7 +25,8 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
 
     private record Name(Bytes bytes, int database) {}
 
-    private record State(int shard, long version, long roomEpoch, long roomLength) {}
+    /** @param seesRoom whether the client may read a room with the name; if not, only the key is watched */
+    private record State(int shard, boolean seesRoom, long version, long roomEpoch, long roomLength) {}
 
     private final KeyChangeNotifier changes;
     private final Map<Name, State> states = new ConcurrentHashMap<>(2);
@@ -51,9 +52,10 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
     /**
      * Watches a name in the database of the accessor.
      *
+     * @param seesRoom whether the client may read a room with this name
      * @throws SynapException OVERLOADED if the watches use too much memory, or as {@link ShardAccessor#open}
      */
-    public void add(ShardAccessor access, long key, int length) {
+    public void add(ShardAccessor access, long key, int length, boolean seesRoom) {
         Name name = new Name(Bytes.of(RawMemory.toArray(key, length)), access.database());
         if (states.containsKey(name)) {
             return;
@@ -66,7 +68,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
         }
         Shard shard = access.open(key, length);
         try {
-            states.put(name, state(shard, key, length, access.now()));
+            states.put(name, state(shard, key, length, seesRoom, access.now()));
             changes.watched.add(shard.index(), name.bytes, this);
             slot = HashSlots.slotOf(key, length);
             shards |= 1L << HashSlots.shardOfSlot(slot);
@@ -75,21 +77,26 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
         }
     }
 
-    private static State state(Shard shard, long key, int length, long now) {
+    private static State state(Shard shard, long key, int length, boolean seesRoom, long now) {
         long entry = shard.peek(key, length, now);
-        StreamRoom room = shard.streams().find(key, length, now);
+        StreamRoom room = seesRoom ? shard.streams().find(key, length, now) : null;
         return new State(
                 shard.index(),
+                seesRoom,
                 entry == 0 ? 0 : KeyValueEntry.version(entry),
                 room == null ? -1 : room.epoch(),
                 room == null ? -1 : room.length());
     }
 
     @Override
+    public boolean observes(Bytes name, int database, boolean isRoom) {
+        State state = states.get(new Name(name, database));
+        return state != null && (state.seesRoom || !isRoom);
+    }
+
+    @Override
     public void changed(Bytes name, int database) {
-        if (states.containsKey(new Name(name, database))) {
-            broken = true;
-        }
+        broken = true;
     }
 
     /** Whether an operation on one of the names is known. From any thread. */
@@ -109,7 +116,7 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
             long key = access.scratch(name.length);
             RawMemory.copy(name, 0, key, name.length);
             State before = each.getValue();
-            broken = !before.equals(state(access.shard(before.shard), key, name.length, access.now()));
+            broken = !before.equals(state(access.shard(before.shard), key, name.length, before.seesRoom, access.now()));
         }
         access.select(selected);
         return broken;

@@ -103,6 +103,23 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
+    /** A client that has lost its permission since it read a name is still told to drop it. */
+    @Override
+    public boolean observes(Bytes name, int database, boolean isRoom) {
+        RespConnection own = connection;
+        Options present = options;
+        if (own == null) {
+            return true;
+        }
+        byte[] key = name.toArray();
+        EffectivePermissions rights = own.client().identity().rights();
+        if (present.mode != Mode.BCAST) {
+            return mayRead(rights, key, isRoom) || !mayRead(rights, key, !isRoom);
+        }
+        return present.prefixes.stream().anyMatch(prefix -> Bytes.startsWith(key, prefix))
+                && mayRead(rights, key, isRoom);
+    }
+
     @Override
     public void changed(Bytes name, int database) {
         RespConnection own = connection;
@@ -116,7 +133,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
         byte[] key = name.toArray();
         for (byte[] prefix : present.prefixes) {
-            if (Bytes.startsWith(key, prefix) && mayRead(own.client().identity().rights(), key)) {
+            if (Bytes.startsWith(key, prefix)) {
                 sendInvalidation(own, name, Bytes.of(prefix));
             }
         }
@@ -129,9 +146,8 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
     }
 
-    private static boolean mayRead(EffectivePermissions rights, byte[] name) {
-        return rights.allow(PermissionDomain.KV, Permission.READ, name)
-                || rights.allow(PermissionDomain.STREAM, Permission.READ, name);
+    private static boolean mayRead(EffectivePermissions rights, byte[] name, boolean isRoom) {
+        return rights.allow(isRoom ? PermissionDomain.STREAM : PermissionDomain.KV, Permission.READ, name);
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.synap.server.transport.resp.command;
 
+import io.synap.protocol.command.Permission;
+import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.ConnectionCommandDescriptors;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.MultiExecTransaction;
@@ -74,7 +76,10 @@ final class RespTransactionCommands {
             client.watch(watch);
         }
         for (int i = 1; i < call.count(); i++) {
-            watch.add(call.access(), call.address(i), call.length(i));
+            boolean seesRoom = client.identity()
+                    .rights()
+                    .allow(PermissionDomain.STREAM, Permission.READ, call.address(i), call.length(i));
+            watch.add(call.access(), call.address(i), call.length(i), seesRoom);
         }
         call.reply().ok();
     }
