@@ -85,7 +85,7 @@ public final class KeyOperationExecutor {
             case OperationType.APPEND -> length += before;
             case OperationType.SET_RANGE -> {
                 long offset = EncodedOperation.argument(op);
-                if (length == 0 || offset < 0 || offset > limit) {
+                if (length == 0 || offset < 0 || offset > Math.max(limit, before)) {
                     return 0;
                 }
                 length = Math.max(before, offset + length);
@@ -321,7 +321,9 @@ public final class KeyOperationExecutor {
             outcome.number(before);
             return;
         }
-        if (offset > valueBytesMax - (long) length) {
+        // A string above a lowered limit can be changed in place, so BITFIELD and PFADD are refused only before their
+        // first write.
+        if (offset > Math.max(valueBytesMax, before) - (long) length) {
             outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
             return;
         }

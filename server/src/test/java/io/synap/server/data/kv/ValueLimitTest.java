@@ -61,6 +61,12 @@ final class ValueLimitTest {
                 """.formatted(LARGE);
             softly.assertThat(server.post("/api/v1/command", both).text()).contains("VALUE_TOO_LARGE");
             softly.assertThat(redis.call("EXISTS", "first", "second")).isEqualTo(0L);
+
+            softly.assertThat(redis.call("BITFIELD copied INCRBY u8 #0 1 INCRBY u8 #1999 1".split(" ", -1)))
+                    .isEqualTo(List.of((long) 'y', (long) 'y'));
+            softly.assertThat(String.valueOf(redis.call("BITFIELD copied SET u8 #0 0 SET u8 #2000 1".split(" ", -1))))
+                    .contains("limits.value_bytes_max");
+            softly.assertThat(redis.call("GET", "copied")).isEqualTo("y" + "x".repeat(1998) + "y");
             softly.assertAll();
         }
     }
