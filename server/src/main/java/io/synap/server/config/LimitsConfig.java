@@ -74,7 +74,7 @@ public record LimitsConfig(
 
     private static final long USUAL_VALUE_BYTES = 32L << 20;
 
-    /** The size of a value that is accepted with any {@code memory.max}; see {@link SynapConfig#valueBytesMax}. */
+    /** The setting; for {@code auto} the smaller of its sizes. The server enforces {@link SynapConfig#valueLimitBytes}. */
     public long valueBytesMax() {
         return valueBytesMaxOrAuto.orElse(SMALL_VALUE_BYTES);
     }

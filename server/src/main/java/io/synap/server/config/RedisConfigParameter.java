@@ -128,7 +128,7 @@ sealed interface RedisConfigParameter {
                 new Fixed(
                         "dir",
                         config -> config.persistence().dir().toAbsolutePath().toString()),
-                new Fixed("proto-max-bulk-len", config -> Integer.toString(config.valueBytesMax())),
+                new Fixed("proto-max-bulk-len", config -> Integer.toString(config.valueLimitBytes())),
                 new Fixed(
                         "client-query-buffer-limit",
                         config -> Long.toString(config.resp().queryBufferBytesMax())));

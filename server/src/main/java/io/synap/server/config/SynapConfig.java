@@ -99,8 +99,8 @@ public record SynapConfig(
                 : memory.limitBytes();
     }
 
-    /** The maximum size of a value in bytes. */
-    public int valueBytesMax() {
+    /** The maximum size of a value in bytes. With {@code auto} it depends on {@link #memoryLimitBytes}. */
+    public int valueLimitBytes() {
         return Math.toIntExact(limits.valueBytesMaxFor(memoryLimitBytes()));
     }
 }

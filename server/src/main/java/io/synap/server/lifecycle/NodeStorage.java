@@ -105,7 +105,7 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 : new ReplicaOfState("", primary, false, ShardSequenceVector.ZERO);
         long hashSeed = hashSeed(config, random);
         StorageEngine engine = new StorageEngine(
-                new EngineOptions(hashSeed, tracking(config.memory().policy()), config.valueBytesMax()));
+                new EngineOptions(hashSeed, tracking(config.memory().policy()), config.valueLimitBytes()));
         try {
             NodePersistence persistence = kept.enabled()
                     ? NodePersistence.open(

@@ -77,7 +77,7 @@ final class RespWiring implements RespAdminOperations {
         }
         RespLimits limits = new RespLimits(
                 config.limits().argumentsMax(),
-                config.valueBytesMax(),
+                config.valueLimitBytes(),
                 Math.toIntExact(config.limits().inlineBytesMax()),
                 Math.toIntExact(config.resp().queryBufferBytesMax()));
         return new RespSettings(

@@ -51,7 +51,7 @@ class ContainerMemoryTest {
     void largestValueIsSmallerWithLittleMemory(String memory, String setting, int megabytes, @TempDir Path folder) {
         List<String> sets = List.of("memory.max=" + memory, "limits.value_bytes_max=" + setting);
 
-        assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueBytesMax())
+        assertThat(SynapConfig.load(null, folder, Map.of(), sets).valueLimitBytes())
                 .isEqualTo(megabytes << 20);
     }
 
