@@ -164,10 +164,7 @@ final class JobStore {
             createRoom();
             List<Item> all = new ArrayList<>(changed);
             ArrayNode commands = SnakeCaseJson.MAPPER.createArrayNode();
-            for (UnpublishedJob job : jobs) {
-                all.add(job.run());
-                commands.addObject().put("command", "queue.publish").set("payload", job.publication());
-            }
+            jobs.forEach(job -> all.add(job.run()));
             ArrayNode events = commands.addObject()
                     .put("command", "stream.mpublish")
                     .putObject("payload")
@@ -177,6 +174,9 @@ final class JobStore {
                     .put("event", KINDS.get(item.getClass()))
                     .put("key", key(item.getClass(), item.id()))
                     .put("data", new String(SnakeCaseJson.write(item), UTF_8)));
+            // The items come first, because nothing is written after a message that its queue refuses.
+            jobs.forEach(
+                    job -> commands.addObject().put("command", "queue.publish").set("payload", job.publication()));
             Value answer = Caller.await(durable.command(
                     "transaction.run",
                     Arguments.none()
@@ -186,14 +186,14 @@ final class JobStore {
                 throw CompactedTable.leaderChanged();
             }
             List<Value> results = answer.get("results").elements();
-            Value stored = results.getLast();
+            Value stored = results.getFirst();
             if (!stored.get("code").isNull()) {
                 throw new SynapException(
                         ErrorCode.valueOf(stored.get("code").text()),
                         stored.get("error").text());
             }
             refresh();
-            return results.subList(0, jobs.size());
+            return results.subList(1, results.size());
         }
 
         /**

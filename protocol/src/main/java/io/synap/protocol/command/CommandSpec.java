@@ -312,6 +312,11 @@ public final class CommandSpec {
         return writes() || (family == CommandFamily.SCRIPT && !has(RedisCommandFlag.READONLY));
     }
 
+    /** Whether it runs a script or a function that may write. SCRIPT and FUNCTION run none. */
+    public boolean isScriptThatMayWrite() {
+        return family == CommandFamily.SCRIPT && mayWrite() && (keys.any() || has(RedisCommandFlag.WRITE));
+    }
+
     public List<CommandRoute> routes() {
         return routes;
     }

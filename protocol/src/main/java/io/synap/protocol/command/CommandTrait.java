@@ -12,6 +12,8 @@ public enum CommandTrait {
     WAITS,
     /** It can change data and return it, so it is executed only while there is memory for replies. */
     RETURNS_DATA,
+    /** It is refused at a full disk, although it lacks {@link RedisCommandFlag#DENYOOM}. A transaction checks that ahead. */
+    NEEDS_DISK,
     /** A follower forwards it to the leader, although it is about the server and does not write. */
     ON_LEADER,
     /** It logs in, or opens or ends a subscription. A follower executes it for its own connections, after a fence. */

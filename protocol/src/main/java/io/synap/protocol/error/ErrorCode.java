@@ -229,6 +229,17 @@ public enum ErrorCode {
         return kind == Kind.UNAVAILABLE;
     }
 
+    /**
+     * Whether it refuses a valid command because of a limit, a quota or the state of the server. Later commands of a transaction
+     * then write nothing, because they may remove what that one should have stored.
+     */
+    public boolean isCapacityRefusal() {
+        return switch (this) {
+            case QUEUE_FULL, LIMIT_REACHED, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE, CHANNEL_TOO_LONG -> true;
+            default -> kind == Kind.UNAVAILABLE;
+        };
+    }
+
     /** A one-sentence remedy for the client; empty if the message is enough. */
     public String hint() {
         return ErrorHints.of(this);

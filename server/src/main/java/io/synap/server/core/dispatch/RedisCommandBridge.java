@@ -76,4 +76,20 @@ public interface RedisCommandBridge {
         return new SynapException(
                 ErrorCode.RESULT_FORGOTTEN, "the command may have been executed, but " + reason.getMessage());
     }
+
+    /** The error of a reply line, with the code that its text or prefix belongs to. A script can return any line. */
+    static SynapException errorOf(String line) {
+        String prefix = line.split(" ", 2)[0];
+        String message = prefix.equals("ERR") ? line.substring(prefix.length()).strip() : line;
+        ErrorCode found = null;
+        for (ErrorCode code : ErrorCode.values()) {
+            if (line.startsWith(code.respPrefix() + " " + code.message())) {
+                return new SynapException(code, line.substring(prefix.length() + 1));
+            }
+            if (found == null && !prefix.equals("ERR") && prefix.equals(code.respPrefix())) {
+                found = code;
+            }
+        }
+        return new SynapException(found == null ? ErrorCode.INVALID_ARGUMENT : found, message);
+    }
 }

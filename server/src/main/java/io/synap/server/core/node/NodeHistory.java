@@ -245,18 +245,18 @@ public final class NodeHistory {
         }
         if (isDiskFull) {
             String member = fullMember;
-            throw access.transaction.refusesWrites(LimitHitCounter.DISK.refuses(new SynapException(
+            throw LimitHitCounter.DISK.refuses(new SynapException(
                     ErrorCode.DISK_FULL,
                     "the disk" + (member.isEmpty() ? "" : " of the member " + member)
                             + " is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms"
-                            + " with history, or free space")));
+                            + " with history, or free space"));
         }
         // Clients repeat a command after this error.
         if (isStalled && !access.hasChanged()) {
-            throw access.transaction.refusesWrites(new SynapException(
+            throw new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
                     "the disk has not written sealed events within persistence.history.read_timeout_millis; retry"
-                            + " later"));
+                            + " later");
         }
         // A script would wait with its shard locked, in which nothing is sealed.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {

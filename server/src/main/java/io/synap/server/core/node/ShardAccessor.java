@@ -588,7 +588,7 @@ public final class ShardAccessor {
         }
     }
 
-    /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of the first one */
+    /** @throws SynapException if no further command may write: LIMIT_REACHED after too many writes, or the refusal of an earlier step */
     public void ensureTransactionCapacity() {
         transaction.ensureCapacity(transactionLimit());
     }
@@ -876,6 +876,16 @@ public final class ShardAccessor {
         node.ensureServing();
         ensureLogSpace();
         admission.admitRemoval();
+    }
+
+    /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
+    void ensureDiskSpace() {
+        admission.ensureDiskSpace();
+    }
+
+    /** Lets the writes of this accessor exceed {@code memory.max} by the audit log's part of the reserve. */
+    public void useAuditReserve() {
+        admission.usesAuditReserve = true;
     }
 
     /** Applies and logs an operation of a move, or a seal. The shard is locked by this accessor. */

@@ -60,11 +60,14 @@ public final class ShardTransaction {
     /** Whether the disk had space at its first write. Then a disk that becomes full does not stop it halfway. */
     boolean hadDiskSpace;
 
-    /** See {@link #markContinuesAfterErrors}. */
+    /** See {@link #beginStep}. */
     private boolean continuesAfterErrors;
 
-    /** See {@link #refusesWrites}. */
+    /** The first refusal for capacity, see {@link #noteError}. */
     private @Nullable SynapException refusal;
+
+    /** Whether {@link #refusal} is that of an earlier step. */
+    private boolean refusesWrites;
 
     private boolean hasOtherEffects;
     // See borrow.
@@ -81,9 +84,9 @@ public final class ShardTransaction {
         notifications = new KeyspaceNotificationRecorder(node.notifications());
     }
 
-    /** @throws SynapException LIMIT_REACHED, or the error of {@link #refusesWrites}, if no further command may write */
+    /** @throws SynapException LIMIT_REACHED, or the refusal of an earlier step, if no further command may write */
     void ensureCapacity(TransactionSizeLimit limit) {
-        if (refusal != null) {
+        if (refusesWrites && refusal != null) {
             throw refusal;
         }
         limit.check(
@@ -161,17 +164,21 @@ public final class ShardTransaction {
         isAdmitted = true;
     }
 
-    /** Notes that its later commands are executed although one has failed, as in EXEC. */
-    public void markContinuesAfterErrors() {
+    /** Begins a command of EXEC or {@code transaction.run}, which is executed although an earlier one has failed. */
+    public void beginStep() {
         continuesAfterErrors = true;
+        refusesWrites = refusal != null;
     }
 
-    /** Returns the error for a refused write. Later writes get it too, because they may remove what that one should have stored. */
-    SynapException refusesWrites(SynapException error) {
-        if (continuesAfterErrors) {
-            refusal = error;
+    /**
+     * Notes an error in the present step. If it {@link ErrorCode#isCapacityRefusal}, the writes of later steps get it too. A script
+     * that catches it can still put back what it has removed.
+     */
+    public void noteError(SynapException error) {
+        if (continuesAfterErrors && refusal == null && error.code().isCapacityRefusal()) {
+            // A copy, because some subclasses would make the caller repeat the transaction.
+            refusal = new SynapException(error.code(), String.valueOf(error.getMessage()));
         }
-        return error;
     }
 
     /** Whether a {@link ShardBusyException} repeats it from its start, and nothing is done twice. */
@@ -209,6 +216,7 @@ public final class ShardTransaction {
         hadDiskSpace = false;
         continuesAfterErrors = false;
         refusal = null;
+        refusesWrites = false;
         borrowedEnd = 0;
         hasOtherEffects = false;
         next = kept.address();

@@ -40,6 +40,10 @@ final class WriteAdmissionControl {
     /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
 
+    /** In Redis the error means that a script has written nothing. */
+    private static final String MIDWAY =
+            " Transactions and scripts have reached their overcommit limit; this one's earlier writes remain.";
+
     /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
     private static final long PLENTY_BYTES = 256L << 20;
 
@@ -66,6 +70,9 @@ final class WriteAdmissionControl {
 
     /** The bytes overcommitted since {@link #evictOvercommitted}. */
     private long overcommittedBytes;
+
+    /** See {@link ShardAccessor#useAuditReserve}. */
+    boolean usesAuditReserve;
 
     /** The current transaction of its accessor. */
     @Nullable
@@ -108,12 +115,15 @@ final class WriteAdmissionControl {
         return transaction != null && transaction.hadDiskSpace;
     }
 
-    private SynapException refusal(LimitHitCounter limit, SynapException error) {
-        return limit.refuses(transaction == null ? error : transaction.refusesWrites(error));
-    }
-
     boolean hasDiskSpace() {
         return logCapacity() == LogCapacity.ENOUGH;
+    }
+
+    /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
+    void ensureDiskSpace() {
+        if (!hasDiskSpace()) {
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        }
     }
 
     /**
@@ -135,7 +145,7 @@ final class WriteAdmissionControl {
     void admitOnDisk(OperationBatch batch) {
         for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
             if (need(batch.operation(i)) != 0) {
-                throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
+                ensureDiskSpace();
             }
         }
     }
@@ -157,7 +167,7 @@ final class WriteAdmissionControl {
             need = Math.max(0, growth(operation, access));
             freeMemory(
                     need,
-                    isOfAuditLog(operation) ? budget.logs().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
+                    usesAuditReserve ? budget.logs().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
                     ofKeys,
                     ofKeys ? EncodedOperation.key(operation) : 0,
                     EncodedOperation.keyLength(operation),
@@ -210,9 +220,7 @@ final class WriteAdmissionControl {
      * scripts that have begun, so that none stops between a removal and its insertion.
      */
     void admitScript() {
-        if (logCapacity() != LogCapacity.ENOUGH) {
-            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
-        }
+        ensureDiskSpace();
         if (fits(1, false)) {
             return;
         }
@@ -220,13 +228,11 @@ final class WriteAdmissionControl {
         if (free != NOTHING
                 && budget.overcommitted(-Math.min(free, familiesFree)) > OVERCOMMIT_BYTES_MAX / 2
                 && (familiesFree < 0 || -free > node.engine().evictableBytes(budget.effectivePolicy()))) {
-            throw refusal(
-                    LimitHitCounter.MEMORY,
-                    new SynapException(
-                            ErrorCode.OUT_OF_MEMORY,
-                            "scripts have exceeded "
-                                    + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
-                                    + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
+            throw LimitHitCounter.MEMORY.refuses(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY,
+                    "scripts have exceeded "
+                            + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
+                            + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
         }
     }
 
@@ -244,7 +250,7 @@ final class WriteAdmissionControl {
 
     private void admitted(long bytes, long logBytes) {
         if (log != null && !hadDiskSpace() && !log.hasDiskCapacity(logBytes)) {
-            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
         }
         free -= bytes;
         familiesFree -= bytes;
@@ -267,17 +273,16 @@ final class WriteAdmissionControl {
             return;
         }
         if (!ofKeys && need > 0 && need - overdraft > familiesFree) {
-            throw refusal(
-                    LimitHitCounter.MESSAGES_MEMORY,
-                    new SynapException(
-                            ErrorCode.OUT_OF_MEMORY,
-                            "queues, rooms and topics have reached memory.messages_percent_max"));
+            throw LimitHitCounter.MESSAGES_MEMORY.refuses(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
         if (need > free
                 && (access.isInTransaction() || !eviction.freeMemory(need, free, spared, sparedLength, access))
                 && need > 0
                 && need - overdraft > free) {
-            throw refusal(LimitHitCounter.MEMORY, new SynapException(ErrorCode.OUT_OF_MEMORY));
+            throw LimitHitCounter.MEMORY.refuses(new SynapException(
+                    ErrorCode.OUT_OF_MEMORY,
+                    ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? MIDWAY : "")));
         }
         if (overdraft > 0 && need > Math.min(free, familiesFree)) {
             budget.overdrawn(need);
@@ -298,7 +303,7 @@ final class WriteAdmissionControl {
     private void refreshUnlessDiskFull() {
         refresh();
         if (free == NOTHING) {
-            throw refusal(LimitHitCounter.DISK, new SynapException(ErrorCode.DISK_FULL));
+            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
         }
     }
 
@@ -372,13 +377,6 @@ final class WriteAdmissionControl {
         } finally {
             shard.unlock();
         }
-    }
-
-    private boolean isOfAuditLog(long operation) {
-        byte type = EncodedOperation.type(operation);
-        return (type == OperationType.ROOM_APPEND || type == OperationType.ROOM_CONFIGURE)
-                && EncodedOperation.database(operation) == 0
-                && node.isReservedRoom(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
     }
 
     private static boolean isOfKeys(long operation) {

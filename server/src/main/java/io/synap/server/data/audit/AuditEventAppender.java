@@ -19,6 +19,7 @@ final class AuditEventAppender {
     private boolean created;
 
     AuditEventAppender(ShardAccessor access, String room, long eventsMax, int eventBytesMax) {
+        access.useAuditReserve();
         this.events = new InternalRoomWriter(new StreamService(access, eventBytesMax).ofServer());
         this.room = room.getBytes(StandardCharsets.UTF_8);
         this.settings = new Settings(eventsMax, null, null, null);

@@ -6,6 +6,7 @@ import static io.synap.protocol.command.RedisCommandFlag.FAST;
 import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandGroup;
 import io.synap.protocol.command.CommandSpec;
+import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.KeySpec;
 
 /** The commands on sets. Immutable. */
@@ -17,8 +18,9 @@ public final class SetDescriptors {
     static final CommandSpec SREM = ALL.write("set.rem", "Removes members.").redisOnly("SREM", -3, KeySpec.ONE, FAST);
     static final CommandSpec SPOP =
             ALL.take("set.pop", "Removes random members and returns them.").redisOnly("SPOP", -2, KeySpec.ONE, FAST);
-    static final CommandSpec SMOVE =
-            ALL.modify("set.move", "Moves a member to another set.").redisOnly("SMOVE", 4, KeySpec.TWO, FAST);
+    static final CommandSpec SMOVE = ALL.modify("set.move", "Moves a member to another set.")
+            .redisOnly("SMOVE", 4, KeySpec.TWO, FAST)
+            .with(CommandTrait.NEEDS_DISK);
     static final CommandSpec SCARD =
             ALL.read("set.card", "Returns the number of members.").redisOnly("SCARD", 2, KeySpec.ONE, FAST);
     static final CommandSpec SISMEMBER = ALL.read("set.ismember", "Returns whether a set has a member.")

@@ -113,11 +113,13 @@ public final class KeyDescriptors {
             .countedAs("exists");
     static final CommandSpec KEY_RENAME = TWO_KEYS.modify("key.rename", "Renames a key.")
             .redis("RENAME", 3, KeySpec.TWO)
+            .with(CommandTrait.NEEDS_DISK)
             .at(RENAME_ROUTE)
             .at(CommandRoute.post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_RENAMENX = TWO_KEYS.modify(
                     "key.renamenx", "Renames a key, if no key has the new name.")
             .redis("RENAMENX", 3, KeySpec.TWO, FAST)
+            .with(CommandTrait.NEEDS_DISK)
             .countedAs("rename")
             .at(CommandRoute.post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_COPY = TWO_KEYS.modify("key.copy", "Copies a value to another key.")
@@ -211,8 +213,9 @@ public final class KeyDescriptors {
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/kv-stats"))
             .at(CommandRoute.get("/kv/stats").compatible());
-    static final CommandSpec MOVE =
-            GENERIC.modify("key.move", "Moves a key to another database.").redisOnly("MOVE", 3, KeySpec.ONE, FAST);
+    static final CommandSpec MOVE = GENERIC.modify("key.move", "Moves a key to another database.")
+            .redisOnly("MOVE", 3, KeySpec.ONE, FAST)
+            .with(CommandTrait.NEEDS_DISK);
     static final CommandSpec SWAPDB = ALL.modify("kv.swapdb", "Exchanges two databases.")
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);

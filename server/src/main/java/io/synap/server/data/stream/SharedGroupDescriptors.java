@@ -218,6 +218,7 @@ public final class SharedGroupDescriptors {
     public static final CommandSpec XGROUP = ALL.other(
                     Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
             .redisOnly("XGROUP", -2, KeySpec.AFTER_SUBCOMMAND)
+            .with(CommandTrait.NEEDS_DISK)
             .countedAs("group");
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
             .takes(CommonCommandFields.PAGING)

@@ -30,7 +30,11 @@ public final class ClientPauseGate {
         boolean holds(RespClientState client, RespCommandEntry command) {
             MultiExecTransaction transaction = client.transaction();
             boolean executes = transaction != null && transaction.changes() && command.isExec();
-            return (all || executes || command.writes() || command.publishes() || command.isScriptThatMayWrite())
+            return (all
+                            || executes
+                            || command.writes()
+                            || command.publishes()
+                            || command.spec().isScriptThatMayWrite())
                     && !command.lowerName().equals(EXEMPT);
         }
 

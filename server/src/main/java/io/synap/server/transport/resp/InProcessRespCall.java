@@ -1,6 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.RespArguments;
@@ -15,7 +14,6 @@ import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -79,10 +77,8 @@ final class InProcessRespCall implements RespCaller {
             if (!awaitsLog) {
                 call.handle(command);
             }
-            hasScriptEffects = command.spec().family() == CommandFamily.SCRIPT
-                    && command.spec().keys().any()
-                    && command.spec().mayWrite()
-                    && (suspension != null || access.changes() != changes);
+            hasScriptEffects =
+                    command.spec().isScriptThatMayWrite() && (suspension != null || access.changes() != changes);
             if (!awaitsLog && !call.isPostponed() && suspension == null) {
                 complete(reply);
             }
@@ -167,11 +163,7 @@ final class InProcessRespCall implements RespCaller {
     /** A code that invites a retry says that nothing has changed, so such an error becomes a plain error of the script. */
     private static byte[] withoutRetry(byte[] error) {
         String line = new String(error, 1, error.length - 1, StandardCharsets.ISO_8859_1);
-        String prefix = line.split("[ \r]", 2)[0];
-        boolean invitesRetry = Arrays.stream(ErrorCode.values())
-                .filter(code -> code.retryIsSafe() && code.respPrefix().equals(prefix))
-                .anyMatch(code -> !prefix.equals("ERR") || line.startsWith("ERR " + code.message()));
-        return invitesRetry
+        return RedisCommandBridge.errorOf(line).code().retryIsSafe()
                 ? ("-ERR the script may have written before it failed: " + line).getBytes(StandardCharsets.ISO_8859_1)
                 : error;
     }

@@ -2,9 +2,7 @@ package io.synap.server.transport.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
@@ -12,6 +10,7 @@ import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.resp.RespArguments;
 import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.TransactionAdmission;
 import io.synap.server.core.node.WatchedKeys;
 import io.synap.server.transport.resp.codec.DirectBufferAddresses;
 import io.synap.server.transport.resp.codec.MallocBuffer;
@@ -41,18 +40,16 @@ public final class MultiExecTransaction {
     /** Each command is an i32 count, and for each argument an i32 length and the bytes. */
     private final List<ByteBuf> chunks = new ArrayList<>();
 
+    private final TransactionAdmission admission = new TransactionAdmission();
+
     private int count;
     private long bytes;
     private long capacity;
     private long logBytes;
-    private long growth;
-    private long messageGrowth;
     private long shards;
     private int firstSlot = -1;
     private int slot = CrossSlotCheck.NONE;
     private boolean usesAll;
-    private boolean writes;
-    private boolean hasWritingScript;
     private boolean publishes;
     private boolean failed;
 
@@ -107,19 +104,15 @@ public final class MultiExecTransaction {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         long size = Integer.BYTES * (1L + arguments.count()) + arguments.bytesFrom(0);
-        long grows = spec.has(RedisCommandFlag.DENYOOM) ? size : 0;
-        if (grows > 0) {
-            call.access().admitEntry(grows, 0, 0);
+        if (spec.has(RedisCommandFlag.DENYOOM)) {
+            call.access().admitEntry(size, 0, 0);
         }
         call.access().transactionLimit().check(QUEUED_FACTOR * bytes, "the queued commands, which count twice,");
         if (failed) {
             return;
         }
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
-        writes |= command.writes();
-        hasWritingScript |= spec.family() == CommandFamily.SCRIPT && spec.mayWrite();
-        growth += grows;
-        messageGrowth += spec.domain() == PermissionDomain.KV ? 0 : grows;
+        admission.add(spec, size);
         boolean undeclared = UNDECLARED.contains(spec.redisName());
         logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
@@ -163,33 +156,15 @@ public final class MultiExecTransaction {
         ShardAccessor access = call.access();
         long named = shards | (watch == null ? 0 : watch.shards());
         access.ensureServed(named, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
-        if (writes) {
-            access.ensureServing();
-        }
         if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
             return;
         }
-        boolean admitsScript = writes && hasWritingScript;
-        if (admitsScript) {
-            access.admitScript(false);
-        }
-        if (messageGrowth > 0) {
-            access.admit(messageGrowth);
-        }
-        if (growth > messageGrowth) {
-            access.admitEntry(growth, 0, 0);
-        }
+        admission.check(access);
         int database = call.caller().client().database();
         long replyLimit = call.reply().limit();
         access.begin(usesAll ? named | access.groups().served() : named, usesAll);
         try {
-            if (writes) {
-                access.rooms().lockExclusiveGroups();
-            }
-            if (growth > 0 || admitsScript) {
-                access.transaction().markAdmitted();
-            }
-            access.transaction().markContinuesAfterErrors();
+            admission.prepare(access);
             if (watch != null && watch.isBroken(access)) {
                 call.reply().nullArray();
             } else {
@@ -234,6 +209,7 @@ public final class MultiExecTransaction {
 
     /** Returns false if its reply is too large. */
     private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
+        call.access().transaction().beginStep();
         try {
             return call.loop().atomic().execute(call.caller(), arguments);
         } catch (HistoryMissException miss) {

@@ -1,6 +1,5 @@
 package io.synap.server.transport.resp;
 
-import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
@@ -58,7 +57,7 @@ public record RespCommandEntry(
             case HASH, SET, SORTED_SET -> !isBrief ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
             default -> 0;
         };
-        return new RespCommandEntry(index, spec, name, spec.has(RedisCommandFlag.WRITE), isBrief, memberAt, handler);
+        return new RespCommandEntry(index, spec, name, spec.writes(), isBrief, memberAt, handler);
     }
 
     /**
@@ -123,15 +122,11 @@ public record RespCommandEntry(
 
     /** Whether it can publish, or counts subscribers. */
     boolean needsSubscribers() {
-        return publishes() || lowerName.equals("pubsub") || isScriptThatMayWrite();
+        return publishes() || lowerName.equals("pubsub") || spec.isScriptThatMayWrite();
     }
 
     boolean isExec() {
         return lowerName.equals("exec");
-    }
-
-    boolean isScriptThatMayWrite() {
-        return spec.family() == CommandFamily.SCRIPT && spec.keys().any() && !spec.has(RedisCommandFlag.READONLY);
     }
 
     /** The space that the log must have before a command that writes. */

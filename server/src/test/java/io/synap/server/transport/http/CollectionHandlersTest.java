@@ -329,6 +329,25 @@ class CollectionHandlersTest {
         assertThat(ask(append.replace("'r':0", "'r':1"))).contains("'value':2");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "'queue.publish','payload':{'queue':'full','payload':'job'}",
+                "'redis.call','payload':{'args':['QPUBLISH','full','job']}",
+                "'script.eval','payload':{'script':'redis.pcall([[QPUBLISH]], [[full]], 1)'}"
+            })
+    void aTransactionRemovesNothingAfterARefusalForCapacity(String publish) throws IOException {
+        ask("redis.call {'args':['QCREATE','full','MAXLEN',1]}");
+        ask("redis.call {'args':['QPUBLISH','full','first']}");
+        ask("list.rpush {'key':'jobs','values':['job']}");
+
+        assertThat(ask("transaction.run {'commands':[{'command':" + publish
+                        + "},{'command':'list.lpop','payload':{'key':'jobs'}}]}"))
+                .endsWith("'code':'QUEUE_FULL'}]}");
+        assertThat(ask("list.len {'key':'jobs'}")).contains("'length':1");
+        ask("redis.call {'args':['QDELETE','full']}");
+    }
+
     @Test
     void aRefusedCommandDiscardsItsTransaction() throws IOException {
         ask("transaction.multi {'client_id':'c'}");

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The log has space only for removals. A script or transaction must not remove an item that it then cannot store. */
 @Timeout(60)
@@ -124,8 +126,26 @@ final class TransactionDiskFullTest {
 
     @Test
     void transactionRemovesNothingAfterARefusedMove() throws IOException {
-        assertThat(exec(client, "RENAME pending active", "DEL pending")).contains("-MISCONF");
+        assertThat(exec(client, "RENAME pending active", "DEL pending")).contains("MISCONF");
         assertThat(client.call("DEL", "pending")).isEqualTo(":1\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "RENAME next pending",
+                "RENAMENX next pending",
+                "MOVE next 1",
+                "SMOVE next pending job",
+                "XGROUP CREATE pending group 0 MKSTREAM"
+            })
+    void transactionRemovesNothingBeforeARefusedMove(String move) throws IOException {
+        capacity = LogCapacity.ENOUGH;
+        client.call("SADD", "next", "job");
+        capacity = LogCapacity.REMOVALS_ONLY;
+
+        assertThat(exec(client, "DEL pending", move)).startsWith("-EXECABORT").contains("MISCONF");
+        assertThat(client.call("LLEN", "pending")).isEqualTo(":1\r\n");
     }
 
     @Test

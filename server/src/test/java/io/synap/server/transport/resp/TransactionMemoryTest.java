@@ -203,4 +203,16 @@ final class TransactionMemoryTest {
                 .isEqualTo(":20\r\n");
         assertThat(client.call("LLEN", "list")).isNotEqualTo(":20\r\n");
     }
+
+    @Test
+    void scriptAtTheOvercommitLimitLearnsThatItsWritesRemain() throws IOException {
+        leaveFree(MIB);
+
+        assertThat(eval(
+                        "redis.call('INCR', 'runs') for i = 1, 9 do redis.call('SETRANGE', i, ARGV[1], 'x') end",
+                        8 * MIB))
+                .startsWith("-OOM")
+                .contains("earlier writes remain");
+        assertThat(client.call("EXISTS", "runs", "7", "9")).isEqualTo(":2\r\n");
+    }
 }

@@ -59,19 +59,7 @@ record RespReplyTree(char type, long address, int length, List<RespReplyTree> el
 
     /** The error with the code that its text or prefix belongs to. */
     SynapException error() {
-        String line = text();
-        String prefix = line.split(" ", 2)[0];
-        String message = prefix.equals("ERR") ? line.substring(prefix.length()).strip() : line;
-        ErrorCode found = null;
-        for (ErrorCode code : ErrorCode.values()) {
-            if (line.startsWith(code.respPrefix() + " " + code.message())) {
-                return new SynapException(code, line.substring(prefix.length() + 1));
-            }
-            if (found == null && !prefix.equals("ERR") && prefix.equals(code.respPrefix())) {
-                found = code;
-            }
-        }
-        return new SynapException(found == null ? ErrorCode.INVALID_ARGUMENT : found, message);
+        return RedisCommandBridge.errorOf(text());
     }
 
     private static final class Reader {

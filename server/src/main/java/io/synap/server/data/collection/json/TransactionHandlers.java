@@ -9,7 +9,6 @@ import io.synap.protocol.command.CommandFamily;
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
 import io.synap.protocol.command.PermissionDomain;
-import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.protocol.error.ErrorCode;
@@ -27,6 +26,8 @@ import io.synap.server.core.node.HistoryMissException;
 import io.synap.server.core.node.IdempotentRequestExecutor;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardBusyException;
+import io.synap.server.core.node.ShardTransaction;
+import io.synap.server.core.node.TransactionAdmission;
 import io.synap.server.core.topology.ShardNotServedException;
 import io.synap.server.core.value.JsonObjectReader;
 import io.synap.server.core.value.JsonResultEncoder;
@@ -64,7 +65,7 @@ final class TransactionHandlers {
      * A command that was checked.
      *
      * @param effective differs from that of the command if it carries one of the Redis protocol
-     * @param growth about the bytes that it stores
+     * @param bytes the approximate size of its arguments
      */
     private record PlannedStep(
             CommandRegistry.Entry command,
@@ -72,7 +73,7 @@ final class TransactionHandlers {
             JsonObjectReader payload,
             List<byte[]> names,
             long shards,
-            long growth) {}
+            long bytes) {}
 
     TransactionHandlers(
             CommandExecutor loop, CommandLimits limits, RespBridgeHandlers rows, OpenTransactionRegistry open) {
@@ -270,7 +271,6 @@ final class TransactionHandlers {
             out.beginObject().name("success").flag(unchanged);
             if (unchanged) {
                 admit(planned);
-                access.transaction().markContinuesAfterErrors();
                 out.name("results").beginArray();
                 Set<Bytes> unread = new HashSet<>();
                 planned.forEach(each -> execute(call, each, out, unread));
@@ -282,44 +282,19 @@ final class TransactionHandlers {
         }));
     }
 
-    /** Refuses the whole transaction if what it stores does not fit. Otherwise only its removals and acknowledgements would happen. */
     private void admit(List<PlannedStep> planned) {
-        boolean writes = planned.stream().anyMatch(each -> each.effective().writes());
-        if (writes) {
-            // A node that has stopped writing would refuse each command, in a transaction that has succeeded.
-            access.ensureServing();
-            access.rooms().lockExclusiveGroups();
-        }
-        boolean admitsScript = writes
-                && planned.stream()
-                        .map(PlannedStep::effective)
-                        .anyMatch(spec -> spec.family() == CommandFamily.SCRIPT && spec.mayWrite());
-        if (admitsScript) {
-            access.admitScript(false);
-        }
         if (planned.stream().mapToLong(this::returnedBytes).sum() > RESULTS_BYTES_MAX) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        long ofKeys = 0;
-        long ofMessages = 0;
-        for (PlannedStep each : planned) {
-            boolean isOnKeys = each.effective().domain() == PermissionDomain.KV;
-            ofKeys += isOnKeys ? each.growth() : 0;
-            ofMessages += isOnKeys ? 0 : each.growth();
-        }
-        if (ofMessages > 0) {
-            access.admit(ofMessages);
-        }
-        if (ofKeys > 0) {
-            access.admitEntry(ofKeys + ofMessages, 0, 0);
-        }
-        if (ofKeys + ofMessages > 0 || admitsScript) {
-            access.transaction().markAdmitted();
-        }
+        TransactionAdmission admission = new TransactionAdmission();
+        planned.forEach(each -> admission.add(each.effective(), each.bytes()));
+        admission.check(access);
+        admission.prepare(access);
     }
 
     /**
-     * As in Redis, a command that fails does not stop the others. But nothing is changed that could not be returned.
+     * As in Redis, a command that fails does not stop the others, except as {@link ShardTransaction#noteError} says. Nothing is
+     * changed that could not be returned.
      *
      * @param unread the names of the commands whose results were too large
      */
@@ -330,6 +305,7 @@ final class TransactionHandlers {
         TransactionStepCall step = new TransactionStepCall(
                 call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         int size = out.size();
+        access.transaction().beginStep();
         try {
             if (!hasSpaceForResult(planned, size)
                     || (spec.writes() && planned.names().stream().map(Bytes::of).anyMatch(unread::contains))) {
@@ -347,6 +323,7 @@ final class TransactionHandlers {
             if (wrong.code() == ErrorCode.NO_PERMISSION) {
                 call.identity().refused(spec.name(), loop.current().who().host(), wrong);
             }
+            access.transaction().noteError(wrong);
             out.truncate(size);
             out.beginObject().name("error").text(String.valueOf(wrong.getMessage()));
             out.name("code").text(wrong.code().name()).endObject();
@@ -419,8 +396,8 @@ final class TransactionHandlers {
                 ResourceAccessFilter.of(spec, loop.current().identity().rights());
         names.forEach(name -> allowed.require(scratch.set(name)));
         // The estimate counts two bytes for a character.
-        long growth = spec.has(RedisCommandFlag.DENYOOM) ? OpenTransactionRegistry.bytesOf(step.payload()) / 2 : 0;
-        return new PlannedStep(command, spec, payload, names, rows.shards(names), growth);
+        long bytes = OpenTransactionRegistry.bytesOf(step.payload()) / 2;
+        return new PlannedStep(command, spec, payload, names, rows.shards(names), bytes);
     }
 
     private static SynapException notInTransactions(String name) {

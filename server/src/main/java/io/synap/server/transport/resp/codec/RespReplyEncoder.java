@@ -12,6 +12,7 @@ import io.synap.protocol.resp.RespText;
 import io.synap.server.transport.resp.stats.RespCommandCounters;
 import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     private boolean resp3;
     private int errors;
+    private Consumer<SynapException> errorListener = _ -> {};
     private @Nullable RespCommandCounters counts;
     private @Nullable RespCommandMetrics metrics;
 
@@ -50,6 +52,11 @@ public final class RespReplyEncoder extends ReplyBuffer {
     public void countErrorsIn(RespCommandCounters ofLoop, RespCommandMetrics metricsOfLoop) {
         counts = ofLoop;
         metrics = metricsOfLoop;
+    }
+
+    /** Passes each error reply that has a code to a listener. */
+    public void onError(Consumer<SynapException> listener) {
+        errorListener = listener;
     }
 
     /** Changes the version of the protocol. */
@@ -274,18 +281,15 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     public void error(SynapException error) {
-        error(error.code(), RespPrefixedException.prefixOf(error) + " " + error.getMessage());
+        if (metrics != null) {
+            metrics.refused(error.code());
+        }
+        errorListener.accept(error);
+        error(RespPrefixedException.prefixOf(error) + " " + error.getMessage());
     }
 
     public void error(ErrorCode code) {
-        error(code, code.respPrefix() + " " + code.message());
-    }
-
-    private void error(ErrorCode code, String line) {
-        if (metrics != null) {
-            metrics.refused(code);
-        }
-        error(line);
+        error(new SynapException(code));
     }
 
     /** An error line: prefix and message. Line breaks become spaces. */
