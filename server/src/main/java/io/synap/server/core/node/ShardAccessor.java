@@ -879,7 +879,7 @@ public final class ShardAccessor {
     }
 
     /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
-    void ensureDiskSpace() {
+    public void ensureDiskSpace() {
         admission.ensureDiskSpace();
     }
 

@@ -1,10 +1,13 @@
-package io.synap.server.core.node;
+package io.synap.server.core.command;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.CommandTrait;
 import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
+import io.synap.server.core.node.RoomKeyspaceAdapter;
+import io.synap.server.core.node.ShardAccessor;
+import io.synap.server.core.node.ShardBusyException;
 
 /**
  * Admits the commands of EXEC or {@code transaction.run} as a whole. Otherwise only their removals and acknowledgements would happen
