@@ -2,7 +2,6 @@ package io.synap.server.transport.resp.command;
 
 import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.account.AccountAuthenticator;
@@ -12,7 +11,6 @@ import io.synap.server.core.account.AccountWriter.Author;
 import io.synap.server.core.account.User;
 import io.synap.server.core.admin.ServerCommandDescriptors;
 import io.synap.server.core.command.CommandCatalogue;
-import io.synap.server.core.command.CutOffAdminCheck;
 import io.synap.server.transport.resp.AclLog;
 import io.synap.server.transport.resp.RespBlockReasons;
 import io.synap.server.transport.resp.RespCommandContext;
@@ -54,35 +52,23 @@ final class RespAclCommands {
         acl.add("WHOAMI", 2, "Return the name of this connection's user.", RespAclCommands::whoAmI);
         acl.add("CAT", -2, "List categories, or the commands of one.", RespAclCommands::categories);
         acl.add("GENPASS", -2, "Return a random password.", this::newPassword);
-        acl.add("USERS", 2, "List the names of users.", administering(this::users));
-        acl.add("LIST", 2, "List users with their rules.", administering(this::list));
-        acl.add("GETUSER", 3, "Return the rules of a user.", administering(this::getUser));
+        acl.add("USERS", 2, "List the names of users.", AdminSubcommand.of(this::users));
+        acl.add("LIST", 2, "List users with their rules.", AdminSubcommand.of(this::list));
+        acl.add("GETUSER", 3, "Return the rules of a user.", AdminSubcommand.of(this::getUser));
         acl.add("SETUSER", -3, "Create or change a user.", changing(this::setUser));
         acl.add("DELUSER", -3, "Remove users.", changing(this::removeUsers));
-        acl.add("LOG", -2, "List the latest refusals, or RESET the list.", administering(RespAclCommands::log));
+        acl.add("LOG", -2, "List the latest refusals, or RESET the list.", AdminSubcommand.of(RespAclCommands::log));
         acl.add(
                 "SAVE",
                 2,
                 "Accepted; users are stored when they change.",
-                administering(call -> call.reply().ok()));
+                AdminSubcommand.of(call -> call.reply().ok()));
         table.add(ServerCommandDescriptors.ACL, acl);
-    }
-
-    private static RespCommandHandler administering(RespCommandHandler handler) {
-        return call -> {
-            if (!call.connection().client().identity().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
-                throw new SynapException(
-                        ErrorCode.NO_PERMISSION, "missing permission: admin on admin, for '" + call.name() + "'");
-            }
-            CutOffAdminCheck.check(
-                    call.loop().node(), call.connection().client().who());
-            handler.execute(call);
-        };
     }
 
     /** Access control cannot refuse these on a replica, because it does not know subcommands. */
     private static RespCommandHandler changing(RespCommandHandler handler) {
-        return administering(call -> {
+        return AdminSubcommand.of(call -> {
             call.access().ensureServing();
             handler.execute(call);
         });

@@ -1,17 +1,13 @@
 package io.synap.server.transport.resp.command;
 
-import io.synap.protocol.command.Permission;
-import io.synap.protocol.command.PermissionDomain;
 import io.synap.server.core.account.AccountAuthenticator;
 import io.synap.server.core.account.ConnectionCommandDescriptors;
-import io.synap.server.core.command.CutOffAdminCheck;
 import io.synap.server.core.node.ClientRegistry;
 import io.synap.server.transport.resp.ClientPauseGate.ClientPause;
 import io.synap.server.transport.resp.RespClientListEntry;
 import io.synap.server.transport.resp.RespClientState;
 import io.synap.server.transport.resp.RespClientState.ReplyMode;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.RespCommandHandler;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.RespSharedState;
@@ -46,20 +42,20 @@ final class RespClientCommands {
                 "Return the id of this connection.",
                 call -> call.reply().integer(state(call).id()));
         client.add("INFO", 2, "Describe this connection.", this::info);
-        client.add("LIST", -2, "Describe all connections.", forAdmins(this::list));
+        client.add("LIST", -2, "Describe all connections.", AdminSubcommand.of(this::list));
         client.add("GETNAME", 2, "Return this connection's name.", RespClientCommands::getName);
         client.add("SETNAME", 3, "Name this connection.", RespClientCommands::setName);
         client.add("SETINFO", 4, "Set the name or version of the client library.", RespClientCommands::setInfo);
         client.add(
                 "CAPA", -3, "Accepted; it has no effect.", call -> call.reply().ok());
-        client.add("KILL", -3, "Close connections.", forAdmins(this::kill));
+        client.add("KILL", -3, "Close connections.", AdminSubcommand.of(this::kill));
         client.add("NO-EVICT", 3, "Accepted; connections are not evicted.", RespClientCommands::onOrOff);
         client.add("NO-TOUCH", 3, "Accepted; it has no effect.", RespClientCommands::onOrOff);
         client.add("REPLY", 3, "Turn replies on or off.", RespClientCommands::reply);
         RespTrackingCommands.register(client);
-        client.add("UNBLOCK", -3, "Unblock a waiting connection.", forAdmins(this::unblock));
-        client.add("PAUSE", -3, "Pause all commands, or only those that write.", forAdmins(this::pause));
-        client.add("UNPAUSE", 2, "End the pause.", forAdmins(this::unpause));
+        client.add("UNBLOCK", -3, "Unblock a waiting connection.", AdminSubcommand.of(this::unblock));
+        client.add("PAUSE", -3, "Pause all commands, or only those that write.", AdminSubcommand.of(this::pause));
+        client.add("UNPAUSE", 2, "End the pause.", AdminSubcommand.of(this::unpause));
         table.add(ConnectionCommandDescriptors.CLIENT, client);
     }
 
@@ -165,16 +161,6 @@ final class RespClientCommands {
         shared.unpause();
         call.loop().pauses().refresh();
         call.reply().ok();
-    }
-
-    /** A subcommand about the connections of others. */
-    private static RespCommandHandler forAdmins(RespCommandHandler subcommand) {
-        return call -> {
-            call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
-            CutOffAdminCheck.check(
-                    call.loop().node(), call.connection().client().who());
-            subcommand.execute(call);
-        };
     }
 
     private void info(RespCommandContext call) {
