@@ -69,6 +69,9 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Whether it has got output for requests after {@link #answeredBytes}. */
     private boolean partlyAnswered;
 
+    /** Whether the former leader gets more time, because its release can be behind output that this node has not read. */
+    private boolean extendsWait;
+
     private boolean ending;
     private boolean closed;
 
@@ -149,6 +152,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** A client that reads slowly slows down the leader. */
     public void read(boolean more) {
         if (channel.config().isAutoRead() != more) {
+            extendsWait = true;
             channel.config().setAutoRead(more);
         }
     }
@@ -235,7 +239,18 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Another member leads, or none does. */
     public void leaderLost() {
         ending = true;
-        var _ = channel.eventLoop().schedule(this::lost, canContinue() ? 0 : RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        extendsWait = true;
+        channel.eventLoop().execute(this::awaitRelease);
+    }
+
+    /** The client's connection limits for how long it can stop the reading. */
+    private void awaitRelease() {
+        if (closed || canContinue() || !extendsWait) {
+            lost();
+        } else {
+            extendsWait = !channel.config().isAutoRead();
+            var _ = channel.eventLoop().schedule(this::awaitRelease, RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        }
     }
 
     private void lost() {

@@ -1,0 +1,97 @@
+package io.synap.server.transport.resp.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The wait for the release by a former leader, on a connection that cannot continue without it. */
+class RespUpstreamTest implements RespUpstream.Downstream {
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private final RespUpstream upstream = new RespUpstream(this, channel, true);
+    private final List<String> ends = new ArrayList<>();
+
+    @BeforeEach
+    void connect() {
+        channel.freezeTime();
+        channel.pipeline().addLast(upstream);
+    }
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+    }
+
+    private void pass(int seconds) {
+        channel.runPendingTasks();
+        for (int i = 0; i < seconds; i++) {
+            channel.advanceTimeBy(1, TimeUnit.SECONDS);
+            channel.runPendingTasks();
+        }
+    }
+
+    @Test
+    void aSilentFormerLeaderEndsTheClientAfterASecond() {
+        upstream.leaderLost();
+        pass(0);
+        assertThat(ends).isEmpty();
+        pass(1);
+        assertThat(ends).containsExactly("closes");
+    }
+
+    @Test
+    void aClientThatReadsSlowlyContinuesAfterTheRelease() {
+        upstream.read(false);
+        upstream.leaderLost();
+        pass(5);
+        upstream.read(true);
+        pass(1);
+        assertThat(ends).isEmpty();
+
+        channel.writeInbound(new RelayCheckpoint(0, RelayCheckpoint.RELEASED, null).frame(channel.alloc()));
+        assertThat(ends).containsExactly("continues");
+    }
+
+    @Test
+    void theWaitEndsWhenTheClientReadsAgainAndNoReleaseFollows() {
+        upstream.read(false);
+        upstream.leaderLost();
+        pass(5);
+        upstream.read(true);
+        pass(2);
+        assertThat(ends).containsExactly("closes");
+    }
+
+    @Override
+    public void ended(@Nullable Collection<ByteBuf> unanswered) {
+        ends.add(unanswered == null ? "closes" : "continues");
+    }
+
+    @Override
+    public void write(ByteBuf output) {
+        output.release();
+    }
+
+    @Override
+    public void reached(RelayCheckpoint checkpoint) {
+        // The tests change no session.
+    }
+
+    @Override
+    public void resume() {
+        // The tests send no request.
+    }
+
+    @Override
+    public void failed(Throwable fault) {
+        throw new AssertionError(fault);
+    }
+}
