@@ -59,9 +59,9 @@ final class HttpAuthenticator {
             known.run();
             return;
         }
-        exchange.request().pause();
+        HttpLeaderForwarder.pause(exchange);
         pending.whenComplete((identity, failure) -> loop.execute(() -> {
-            exchange.request().resume();
+            HttpLeaderForwarder.resume(exchange);
             if (failure == null) {
                 exchange.identity(identity);
                 known.run();

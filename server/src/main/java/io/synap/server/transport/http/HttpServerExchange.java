@@ -109,7 +109,8 @@ public final class HttpServerExchange extends PendingReply {
         this.request = request;
         this.path = HttpRouter.versioned(request.path());
         this.connection = connection;
-        this.identity = connection.client.identity();
+        // Not that of the connection: a proxy or another member sends the requests of many clients on it.
+        this.identity = dispatcher.commands().control().authenticator().guest();
         this.out = out;
     }
 
