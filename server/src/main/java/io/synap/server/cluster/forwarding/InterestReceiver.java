@@ -25,6 +25,11 @@ public final class InterestReceiver implements MemberLink.Handler {
         /** Reads a key, and sets its number of subscribers. */
         void set(DataInputStream key, int subscribers) throws IOException;
 
+        /** Continues the response to the last key. Returns false if it, and the rest of the batch, must wait for a writable link. */
+        default boolean respond() {
+            return true;
+        }
+
         /** The keys with which the link started are all set. Called after each later batch too. */
         default void complete() {}
 
@@ -44,7 +49,7 @@ public final class InterestReceiver implements MemberLink.Handler {
     private final Function<MemberLink, Interests> factory;
     private final Map<MemberLink, Interests> members = new ConcurrentHashMap<>();
 
-    /** The rest of a presence batch waits while its link is full, because each room is answered with its members. */
+    /** The rest of each batch, see {@link Interests#respond}. */
     private final Map<MemberLink, DataInputStream> batches = new ConcurrentHashMap<>();
 
     private InterestReceiver(MemberLink.Kind kind, Function<MemberLink, Interests> factory) {
@@ -100,10 +105,13 @@ public final class InterestReceiver implements MemberLink.Handler {
         }
         Interests member = Objects.requireNonNull(members.get(link));
         try {
+            if (!member.respond()) {
+                return;
+            }
             int count;
             while ((count = batch.readInt()) >= 0) {
                 member.set(batch, count);
-                if (kind == MemberLink.Kind.PRESENCE && !link.isWritable()) {
+                if (!member.respond()) {
                     return;
                 }
             }

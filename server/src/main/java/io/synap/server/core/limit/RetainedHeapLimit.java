@@ -27,6 +27,9 @@ public final class RetainedHeapLimit {
     /** Above this percentage nothing is added. It is below the old generation, which has two thirds. */
     private static final int FULL_PERCENT = 60;
 
+    /** The percentage above the limit for subscriptions that another member has confirmed. It exceeds the error of a measurement. */
+    private static final int RESERVE_PERCENT = 5;
+
     /** A member of a cluster may use this much more, because Ratis keeps its last full segment on the heap. */
     private static final long MEMBER_BYTES = 8 << 20;
 
@@ -141,6 +144,12 @@ public final class RetainedHeapLimit {
     public static boolean isReached() {
         RetainedHeapLimit limit = ofProcess;
         return limit != null && limit.exceeds(limit.fullBytes);
+    }
+
+    /** Whether not even that may be added which another member has admitted. Its subscriptions have to end. */
+    public static boolean isReserveUsedUp() {
+        RetainedHeapLimit limit = ofProcess;
+        return limit != null && limit.exceeds(limit.fullBytes + limit.percent(RESERVE_PERCENT));
     }
 
     /** @throws SynapException LIMIT_REACHED if the limit {@link #isReached} */

@@ -6,17 +6,21 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.forwarding.InterestSender;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.topology.MemberLink;
 import io.synap.server.core.topology.MemberLinks;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * leader orders the changes, and sends each to a node once. Thread-safe.
  *
  * <p>After a failover, mirrored members have the grace time to be confirmed. So watchers see a leave only for those that are gone.
+ *
+ * <p>If this node has no heap for a mirror, or the leader none for its watch, all subscriptions to the room on this node end.
  */
 public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> {
     // The messages of the leader.
@@ -39,20 +45,57 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     /** A join to a room, or the {@link #WATCH} of it. */
     record Interest(Bytes room, long id) {}
 
-    /** A connection of a member on this node. Guarded by the relay. */
-    private static final class LocalJoin {
+    /** A subscription on this node: a connection of a member, or an observer. Guarded by the relay. */
+    private final class LocalHold implements PresenceService.Hold {
         private final Bytes room;
-        private final PresentMember member;
+        private final long id = ++lastId;
+
+        /** Null for an observer. */
+        private final @Nullable PresentMember member;
 
         /** Null unless this node has the authoritative state. */
         private PresenceService.@Nullable Hold applied;
 
+        private @Nullable Consumer<SynapException> listener;
         private volatile boolean accepted;
         private volatile @Nullable SynapException refusal;
 
-        private LocalJoin(Bytes room, PresentMember member) {
+        private LocalHold(Bytes room, @Nullable PresentMember member) {
             this.room = room;
             this.member = member;
+        }
+
+        @Override
+        public void confirm() {
+            SynapException reason = refusal;
+            if (reason != null) {
+                throw reason;
+            }
+            accepted = true;
+        }
+
+        @Override
+        public void onRefusal(Consumer<SynapException> only) {
+            synchronized (PresenceRelay.this) {
+                listener = only;
+                if (refusal != null) {
+                    only.accept(refusal);
+                }
+            }
+        }
+
+        private void refuse(SynapException reason) {
+            if (refusal == null) {
+                refusal = reason;
+                if (listener != null) {
+                    listener.accept(reason);
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            leave(this);
         }
     }
 
@@ -60,8 +103,12 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     private final MemberLinks links;
 
     // Guarded by this.
-    private final Map<Long, LocalJoin> joins = new LinkedHashMap<>();
+    private final Map<Long, LocalHold> joins = new LinkedHashMap<>();
+    private final Map<Bytes, Set<LocalHold>> holdsByRoom = new HashMap<>();
     private long lastId;
+
+    /** The rooms without a mirror. They take no subscriptions until the leader has ended the watch, so that the next one is complete. */
+    private final Map<Bytes, SynapException> refusedRooms = new HashMap<>();
 
     /** The rooms that were watched before the present link. Their watchers learn who has joined in between. */
     private final Set<Bytes> continued = new HashSet<>();
@@ -97,45 +144,51 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         });
     }
 
+    synchronized PresenceService.Hold observe(Bytes room) {
+        checkMirror(room);
+        return hold(room, null);
+    }
+
     synchronized PresenceService.Hold join(Bytes room, PresentMember member) {
-        LocalJoin join = new LocalJoin(room, member);
+        PresenceService.Hold applied = null;
         if (isFollowing()) {
             presence.checkRoom(room);
+            checkMirror(room);
         } else {
-            join.applied = presence.apply(room, member, false);
-            join.accepted = true;
+            applied = presence.apply(room, member, false);
         }
-        long id = ++lastId;
-        joins.put(id, join);
+        LocalHold join = hold(room, member);
+        join.applied = applied;
+        join.accepted = applied != null;
+        joins.put(join.id, join);
         add(new Interest(room, WATCH), 1);
-        add(new Interest(room, id), 1);
-        return new PresenceService.Hold() {
-            @Override
-            public void confirm() {
-                SynapException refusal = join.refusal;
-                if (refusal != null) {
-                    throw refusal;
-                }
-                join.accepted = true;
-            }
-
-            @Override
-            public void close() {
-                leave(id);
-            }
-        };
+        add(new Interest(room, join.id), 1);
+        return join;
     }
 
-    private synchronized void leave(long id) {
-        LocalJoin join = joins.remove(id);
-        if (join != null) {
-            release(join);
-            add(new Interest(join.room, id), -1);
-            add(new Interest(join.room, WATCH), -1);
+    private void checkMirror(Bytes room) {
+        SynapException refusal = refusedRooms.get(room);
+        if (refusal != null) {
+            throw refusal;
         }
     }
 
-    private static void release(LocalJoin join) {
+    private LocalHold hold(Bytes room, @Nullable PresentMember member) {
+        LocalHold hold = new LocalHold(room, member);
+        holdsByRoom.computeIfAbsent(room, _ -> new HashSet<>(2)).add(hold);
+        return hold;
+    }
+
+    private synchronized void leave(LocalHold hold) {
+        holdsByRoom.computeIfPresent(hold.room, (_, holds) -> holds.remove(hold) && holds.isEmpty() ? null : holds);
+        if (joins.remove(hold.id) != null) {
+            release(hold);
+            add(new Interest(hold.room, hold.id), -1);
+            add(new Interest(hold.room, WATCH), -1);
+        }
+    }
+
+    private static void release(LocalHold join) {
         if (join.applied != null) {
             join.applied.close();
             join.applied = null;
@@ -146,9 +199,9 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     protected void write(Interest key, DataOutputStream out) throws IOException {
         ShardGroupRpcCodec.write(out, key.room.toArray());
         out.writeLong(key.id);
-        LocalJoin join = joins.get(key.id);
+        LocalHold join = joins.get(key.id);
         if (join != null) {
-            writeMember(out, join.member);
+            writeMember(out, Objects.requireNonNull(join.member));
             out.writeBoolean(join.accepted);
         }
     }
@@ -172,26 +225,45 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         byte type = in.readByte();
         Bytes room = Bytes.of(ShardGroupRpcCodec.bytes(in));
         switch (type) {
-            case PRESENT -> presence.mirror(room, readMember(in), continued.contains(room));
-            case JOINED -> presence.mirror(room, readMember(in), true);
+            case PRESENT -> mirror(room, readMember(in), continued.contains(room));
+            case JOINED -> mirror(room, readMember(in), true);
             case LEFT -> presence.removeMirrored(room, readMember(in).id());
             case UNWATCHED -> {
                 continued.remove(room);
+                refusedRooms.remove(room);
                 presence.dropMirror(room);
             }
-            case REFUSED -> {
-                LocalJoin join = joins.get(in.readLong());
-                if (join != null) {
-                    join.refusal = new SynapException(ErrorCode.LIMIT_REACHED, in.readUTF());
-                }
-            }
+            case REFUSED -> refused(room, in.readLong(), new SynapException(ErrorCode.LIMIT_REACHED, in.readUTF()));
             default -> throw new IOException("unknown presence message " + type);
+        }
+    }
+
+    private void mirror(Bytes room, PresentMember member, boolean announce) {
+        if (refusedRooms.containsKey(room)) {
+            return;
+        }
+        if (RetainedHeapLimit.isReserveUsedUp() && !presence.contains(room, member.id())) {
+            refused(room, WATCH, RetainedHeapLimit.refusal());
+        } else {
+            presence.mirror(room, member, announce);
+        }
+    }
+
+    private void refused(Bytes room, long id, SynapException reason) {
+        LocalHold join = joins.get(id);
+        if (join != null) {
+            join.refuse(reason);
+        } else if (id == WATCH) {
+            refusedRooms.put(room, reason);
+            presence.dropMirror(room);
+            List.copyOf(holdsByRoom.getOrDefault(room, Set.of())).forEach(each -> each.refuse(reason));
         }
     }
 
     @Override
     protected void linked(MemberLink opened) {
         restored = false;
+        refusedRooms.clear();
         continued.clear();
         keys().forEach(each -> continued.add(each.room));
         presence.restartGrace();
@@ -206,9 +278,10 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     @Override
     protected synchronized void elected() {
         presence.restartGrace();
-        for (LocalJoin join : joins.values()) {
+        refusedRooms.clear();
+        for (LocalHold join : joins.values()) {
             if (join.applied == null && join.refusal == null) {
-                join.applied = presence.apply(join.room, join.member, true);
+                join.applied = presence.apply(join.room, Objects.requireNonNull(join.member), true);
             }
         }
     }

@@ -8,6 +8,7 @@ import io.synap.server.core.limit.RetainedHeapLimit;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -100,6 +101,9 @@ public final class PresenceService {
 
         /** @throws SynapException LIMIT_REACHED if the leader has refused it; known after {@link PresenceService#registered} */
         default void confirm() {}
+
+        /** Sets what is called if a node has no heap for it. That happens on any thread, or at once, and must not block. */
+        default void onRefusal(Consumer<SynapException> listener) {}
     }
 
     static Hold once(Runnable end) {
@@ -279,12 +283,19 @@ public final class PresenceService {
         return () -> update(room, roomState -> roomState.watchers.remove(watcher));
     }
 
-    /** Reports the members of a room and then its changes to another node, which has checked the limit. */
-    Hold watchRemote(Bytes room, Consumer<PresentMember> present, PresenceChangeListener watcher) {
-        update(room, roomState -> {
-            roomState.members.values().forEach(each -> present.accept(each.toPresentMember()));
-            roomState.watchers.add(watcher);
-        });
+    /**
+     * A hold that changes nothing, for a subscriber that shares a {@link #watch} and has to learn of its refusal.
+     *
+     * @throws SynapException LIMIT_REACHED
+     */
+    Hold observe(Bytes room) {
+        PresenceRelay present = relay;
+        return present == null ? () -> {} : present.observe(room);
+    }
+
+    /** Reports the changes of a room to another node, which has checked the limit. */
+    Hold watchRemote(Bytes room, PresenceChangeListener watcher) {
+        update(room, roomState -> roomState.watchers.add(watcher));
         return watchHold(room, watcher);
     }
 
@@ -297,6 +308,12 @@ public final class PresenceService {
     CompletionStage<Void> registered() {
         PresenceRelay present = relay;
         return present == null ? null : present.registered();
+    }
+
+    boolean contains(Bytes room, String member) {
+        boolean[] found = new boolean[1];
+        update(room, roomState -> found[0] = roomState.members.containsKey(member));
+        return found[0];
     }
 
     /** Copies a member of the leader. Watchers are told only if {@code announce} is set, and something has changed. */
@@ -354,17 +371,25 @@ public final class PresenceService {
      */
     public List<PresentMember> list(Bytes room, @Nullable String after, int most) {
         List<PresentMember> page = new ArrayList<>();
+        var _ = visit(room, after, most, page::add);
+        return page;
+    }
+
+    /** As {@link #list}, with a visitor that runs under the room's lock. Returns the last ID; null if no member was visited. */
+    @Nullable
+    String visit(Bytes room, @Nullable String after, int most, Consumer<PresentMember> visitor) {
+        @Nullable String[] last = new @Nullable String[1];
         rooms.computeIfPresent(room, (name, roomState) -> {
             var members = after == null ? roomState.members : roomState.members.tailMap(after, false);
-            for (MemberState state : members.values()) {
-                if (page.size() == most) {
-                    break;
-                }
-                page.add(state.toPresentMember());
+            Iterator<MemberState> rest = members.values().iterator();
+            for (int i = 0; i < most && rest.hasNext(); i++) {
+                MemberState state = rest.next();
+                last[0] = state.member;
+                visitor.accept(state.toPresentMember());
             }
             return roomState;
         });
-        return page;
+        return last[0];
     }
 
     /** The number of members of a room. */

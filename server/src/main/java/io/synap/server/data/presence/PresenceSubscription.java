@@ -5,16 +5,24 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.SubscriptionSink;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A subscriber that is a member of a room, watches its members, or both. Confined to its event loop. */
 public final class PresenceSubscription {
     private final PresenceService presence;
     private final @Nullable PresenceEventSender view;
-    private final PresenceService.@Nullable Hold hold;
+    private final PresenceService.Hold hold;
+
+    /** Null until the client has its confirmation. */
+    private @Nullable Consumer<SynapException> end;
+
+    private @Nullable SynapException refusal;
+    private boolean closed;
 
     private PresenceSubscription(
-            PresenceService presence, @Nullable PresenceEventSender view, PresenceService.@Nullable Hold hold) {
+            PresenceService presence, @Nullable PresenceEventSender view, PresenceService.Hold hold) {
         this.presence = presence;
         this.view = view;
         this.hold = hold;
@@ -32,14 +40,17 @@ public final class PresenceSubscription {
             boolean watching,
             SubscriptionSink sink) {
         PresenceEventSender view = watching ? feeds.view(room, sink) : null;
-        if (membership.member().isEmpty()) {
-            return new PresenceSubscription(feeds.presence(), view, null);
-        }
+        PresenceService presence = feeds.presence();
         boolean joined = false;
         try {
-            PresenceService.Hold hold = feeds.presence().join(room, membership.member(), membership.info());
+            PresenceService.Hold hold = membership.member().isEmpty()
+                    ? presence.observe(room)
+                    : presence.join(room, membership.member(), membership.info());
             joined = true;
-            return new PresenceSubscription(feeds.presence(), view, hold);
+            PresenceSubscription opened = new PresenceSubscription(presence, view, hold);
+            Executor loop = sink.loop();
+            hold.onRefusal(reason -> loop.execute(() -> opened.refused(reason)));
+            return opened;
         } finally {
             if (!joined && view != null) {
                 view.close();
@@ -50,9 +61,6 @@ public final class PresenceSubscription {
     /** Completes when the leader has accepted it; null if there is nothing to wait for. */
     public @Nullable CompletionStage<Void> registered() {
         CompletionStage<Void> registered = presence.registered();
-        if (hold == null) {
-            return registered;
-        }
         if (registered != null) {
             return registered.thenRun(hold::confirm);
         }
@@ -64,20 +72,36 @@ public final class PresenceSubscription {
         }
     }
 
-    /** Starts to send events, or continues when the sink has capacity again. */
-    public void resume() {
-        if (view != null) {
+    /**
+     * Starts to send events, or continues when the sink has capacity again.
+     *
+     * @param ending ends the client's subscription, if a node has no heap for it
+     */
+    public void resume(Consumer<SynapException> ending) {
+        end = ending;
+        if (refusal != null) {
+            ending.accept(refusal);
+        } else if (view != null) {
             view.resume();
+        }
+    }
+
+    private void refused(SynapException reason) {
+        if (!closed) {
+            close();
+            refusal = reason;
+            if (end != null) {
+                end.accept(reason);
+            }
         }
     }
 
     /** Leaves the room and stops watching; a second call does nothing. */
     public void close() {
+        closed = true;
         if (view != null) {
             view.close();
         }
-        if (hold != null) {
-            hold.close();
-        }
+        hold.close();
     }
 }

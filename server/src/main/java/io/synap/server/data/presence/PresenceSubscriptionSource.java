@@ -1,6 +1,7 @@
 package io.synap.server.data.presence;
 
 import io.synap.protocol.HashSlots;
+import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.BinaryNameEscaper;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.core.dispatch.CommandCall;
@@ -64,9 +65,13 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
         /** Members do not move with the shard, so the client has to join again. */
         private void moved() {
+            end(ShardNotServedException.moving(shard));
+        }
+
+        private void end(SynapException reason) {
             if (!closed) {
                 close();
-                sink.end(ShardNotServedException.moving(shard));
+                sink.end(reason);
             }
         }
 
@@ -86,7 +91,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
         public void resume() {
             // It can have left just before the watch began.
             if (access.shard(shard).isServed()) {
-                presence.resume();
+                presence.resume(this::end);
             } else {
                 moved();
             }

@@ -4,17 +4,27 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.Bytes;
 import io.synap.server.cluster.forwarding.InterestReceiver;
 import io.synap.server.cluster.sharding.ShardGroupRpcCodec;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.topology.MemberLink;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The joins and watches of another node on the leader, see {@link PresenceRelay}. Confined to the event loop of its link. */
 final class RemotePresence implements InterestReceiver.Interests {
+    /** The members of a room are sent in pages, because all of them can exceed the queue of the link. */
+    private static final int PAGE_MEMBERS = 256;
+
     private final PresenceService presence;
     private final MemberLink link;
     private final Map<PresenceRelay.Interest, PresenceService.Hold> holds = new HashMap<>();
+
+    /** The room whose members are being sent, and the last one that was sent. */
+    private @Nullable Bytes listedRoom;
+
+    private @Nullable String listedMember;
 
     RemotePresence(PresenceService presence, MemberLink link) {
         this.presence = presence;
@@ -28,25 +38,63 @@ final class RemotePresence implements InterestReceiver.Interests {
         if (subscribers == 0) {
             end(interest);
         } else if (interest.id() == PresenceRelay.WATCH) {
-            holds.computeIfAbsent(
-                    interest,
-                    _ -> presence.watchRemote(
-                            room,
-                            member -> sendMember(PresenceRelay.PRESENT, room, member),
-                            change -> sendMember(
-                                    change.joined() ? PresenceRelay.JOINED : PresenceRelay.LEFT,
-                                    room,
-                                    change.member())));
+            watch(interest);
         } else {
-            try {
-                holds.put(interest, presence.apply(room, PresenceRelay.readMember(key), key.readBoolean()));
-            } catch (SynapException limit) {
-                send(PresenceRelay.REFUSED, room, out -> {
-                    out.writeLong(interest.id());
-                    out.writeUTF(limit.getMessage());
-                });
-            }
+            join(interest, PresenceRelay.readMember(key), key.readBoolean());
         }
+    }
+
+    private void watch(PresenceRelay.Interest interest) {
+        if (holds.containsKey(interest)) {
+            return;
+        }
+        if (RetainedHeapLimit.isReserveUsedUp()) {
+            refuse(interest, RetainedHeapLimit.refusal());
+            return;
+        }
+        Bytes room = interest.room();
+        holds.put(
+                interest,
+                presence.watchRemote(
+                        room,
+                        change -> sendMember(
+                                change.joined() ? PresenceRelay.JOINED : PresenceRelay.LEFT, room, change.member())));
+        listedRoom = room;
+        listedMember = null;
+    }
+
+    private void join(PresenceRelay.Interest interest, PresentMember member, boolean again) {
+        if (RetainedHeapLimit.isReserveUsedUp()) {
+            refuse(interest, RetainedHeapLimit.refusal());
+            return;
+        }
+        try {
+            holds.put(interest, presence.apply(interest.room(), member, again));
+        } catch (SynapException limit) {
+            refuse(interest, limit);
+        }
+    }
+
+    private void refuse(PresenceRelay.Interest interest, SynapException limit) {
+        send(PresenceRelay.REFUSED, interest.room(), out -> {
+            out.writeLong(interest.id());
+            out.writeUTF(limit.getMessage());
+        });
+    }
+
+    /** Pages and changes are sent under the lock of the room, so the last message about a member is the current one. */
+    @Override
+    public boolean respond() {
+        while (link.isWritable()) {
+            Bytes room = listedRoom;
+            if (room == null) {
+                return true;
+            }
+            listedMember = presence.visit(
+                    room, listedMember, PAGE_MEMBERS, member -> sendMember(PresenceRelay.PRESENT, room, member));
+            listedRoom = listedMember == null ? null : room;
+        }
+        return false;
     }
 
     private void end(PresenceRelay.Interest interest) {

@@ -6,6 +6,7 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.core.dispatch.SubscriptionHandle;
 import io.synap.server.core.dispatch.SubscriptionSink;
+import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.core.value.ResultEncoder;
@@ -55,6 +56,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     private long lastId;
     private boolean resumed;
     private boolean closed;
+
+    /** Whether the leader has refused it. The client learns that after its confirmation. */
+    private boolean refused;
+
     private volatile boolean full;
 
     ChannelSubscription(
@@ -233,6 +238,17 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     @Override
+    public void refusedByLeader() {
+        if (!closed) {
+            close();
+            refused = true;
+            if (resumed) {
+                resume();
+            }
+        }
+    }
+
+    @Override
     public @Nullable CompletionStage<Void> ready() {
         return source.hub().acceptedByLeader();
     }
@@ -259,6 +275,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     @Override
     public void resume() {
         resumed = true;
+        if (refused) {
+            sink.end(RetainedHeapLimit.refusal());
+            return;
+        }
         setFull(!waiting.isEmpty());
         if (closed || (waiting.isEmpty() && dropped == 0)) {
             return;

@@ -62,10 +62,10 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         List<PubSubSubscription> present = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
         int wanted = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
         if (present.size() < wanted && RetainedHeapLimit.isReached()) {
-            // It is added anyway, because the member may have confirmed it under a former leader.
+            // It is added within the reserve, because the member may have confirmed it under a former leader.
             PubSubRelay.sendHeapFull(link);
         }
-        while (present.size() < wanted) {
+        while (present.size() < wanted && !RetainedHeapLimit.isReserveUsedUp()) {
             present.add(hub.subscribeRemote(this, interest));
         }
         while (present.size() > wanted) {
@@ -73,6 +73,9 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         }
         if (present.isEmpty()) {
             subscriptions.remove(interest);
+            if (wanted > 0) {
+                PubSubRelay.sendRefused(link, interest);
+            }
         } else if (interest.group().isEmpty()) {
             hub.resize(present.getFirst(), subscribers);
         }

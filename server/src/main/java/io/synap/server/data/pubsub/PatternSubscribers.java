@@ -1,9 +1,11 @@
 package io.synap.server.data.pubsub;
 
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,20 @@ final class PatternSubscribers {
     LoopPatternSubscriptions of(PubSubDispatcher loop) {
         @Nullable LoopPatternSubscriptions[] all = loops;
         return loop.index() < all.length ? all[loop.index()] : null;
+    }
+
+    /** The subscribers on an event loop in one queue group, or in none if its name is empty. Called on that loop. */
+    synchronized Set<PubSubSubscriberState> members(PubSubDispatcher loop, String groupName) {
+        Set<PubSubSubscriberState> found = new HashSet<>();
+        LoopPatternSubscriptions here = groupName.isEmpty() ? of(loop) : null;
+        if (here != null) {
+            here.addMembers(found);
+        }
+        PubSubQueueGroup group = groupsByName == null ? null : groupsByName.get(groupName);
+        if (group != null) {
+            group.addMembers(loop, found);
+        }
+        return found;
     }
 
     private LoopPatternSubscriptions makeFor(PubSubDispatcher loop) {

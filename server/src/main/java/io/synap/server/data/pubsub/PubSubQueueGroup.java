@@ -1,6 +1,7 @@
 package io.synap.server.data.pubsub;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,14 @@ final class PubSubQueueGroup {
             members.set(member.listIndex(), last);
         }
         member.listIndex(-1);
+    }
+
+    /** Adds the subscribers on an event loop to a collection. */
+    synchronized void addMembers(PubSubDispatcher loop, Collection<PubSubSubscriberState> found) {
+        members.stream()
+                .map(PubSubSubscription::member)
+                .filter(each -> each.loop() == loop)
+                .forEach(found::add);
     }
 
     /** Selects the next subscription, preferably one with room in its buffer; null if none accepts the message. */

@@ -33,6 +33,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte MESSAGE = 0;
     private static final byte MEMBERS = 1;
     private static final byte HEAP_FULL = 2;
+    private static final byte REFUSED = 3;
 
     /** For this long after {@link #HEAP_FULL}, a member refuses subscriptions. The next one asks the leader again. */
     private static final long REFUSAL_MILLIS = 1_000;
@@ -113,6 +114,14 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> out.writeByte(HEAP_FULL));
     }
 
+    /** Tells a member that the leader has not added an interest. The member ends its subscribers, also confirmed ones. */
+    static void sendRefused(MemberLink link, ChannelInterest interest) {
+        InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> {
+            out.writeByte(REFUSED);
+            interest.writeTo(out);
+        });
+    }
+
     /** @throws SynapException LIMIT_REACHED if the leader has just reported a full heap */
     void checkLeaderHeap() {
         Long reported = heapFullMillis;
@@ -164,7 +173,21 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
                 // A large subscription must end before the leader has received all of it.
                 releaseWaiters();
             }
+            case REFUSED -> endSubscribers(ChannelInterest.read(in));
             default -> throw new IOException("unknown pub/sub message " + type);
+        }
+    }
+
+    private void endSubscribers(ChannelInterest interest) {
+        PatternSubscribers subscribers = hub.index().ofPattern(interest.pattern());
+        // It can be a late message of the former leader.
+        if (subscribers != null && isFollowing()) {
+            for (PubSubDispatcher loop : hub.loops()) {
+                loop.executor()
+                        .execute(() -> subscribers
+                                .members(loop, interest.group())
+                                .forEach(each -> each.reportGap(PubSubSubscriber::refusedByLeader)));
+            }
         }
     }
 

@@ -26,6 +26,9 @@ public interface PubSubSubscriber {
     /** Reports that this member had no link to a leader, so that messages before the next one may be lost. */
     default void interrupted(boolean byFailover) {}
 
+    /** Reports that the leader has no heap for one of its subscriptions, which receives nothing. The subscriber has to end. */
+    default void refusedByLeader() {}
+
     /** Its permissions. Thread-safe. */
     EffectivePermissions rights();
 

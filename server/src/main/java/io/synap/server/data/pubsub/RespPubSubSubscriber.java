@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.RespPushBuffer;
+import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -112,6 +113,14 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     public void interrupted(boolean byFailover) {
         if (!byFailover) {
             connection.closeWhenSent();
+        }
+    }
+
+    /** An error would be taken for the reply of a command. */
+    @Override
+    public void refusedByLeader() {
+        if (!connection.isClosing()) {
+            connection.failed(new BufferLimitException("the heap limit of the leader"));
         }
     }
 

@@ -216,6 +216,14 @@ final class SubscriptionIndex {
         return (sharded ? shardChannels : channels).get(ChannelPattern.latin1(channel));
     }
 
+    /** The subscriptions to exactly this pattern; null if there are none. */
+    @Nullable
+    PatternSubscribers ofPattern(ChannelPattern pattern) {
+        synchronized (lock) {
+            return get(pattern);
+        }
+    }
+
     int channelCount(boolean sharded) {
         return (sharded ? shardChannels : channels).size();
     }

@@ -26,12 +26,14 @@ public final class SteppedMemberLinks implements AutoCloseable {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final List<DataNode> nodes = new ArrayList<>();
     private int messagesToMembers;
+    private long queuedBytesMax = Long.MAX_VALUE;
 
     private final class End implements MemberLink {
         private final String peer;
         private final MemberLinks.Side side;
         private final boolean ofLeader;
         private End other = this;
+        private long queuedBytes;
 
         End(DataNode own, DataNode peer, boolean ofLeader) {
             this.peer = leadership(peer).self();
@@ -49,9 +51,18 @@ public final class SteppedMemberLinks implements AutoCloseable {
         @Override
         public boolean send(Kind kind, byte[] message) {
             messagesToMembers += ofLeader ? 1 : 0;
+            if (queuedBytes > queuedBytesMax) {
+                throw new AssertionError("the queue of the link has overflowed");
+            }
+            queuedBytes += message.length;
             loop().execute(() -> {
                 if (other.side.links().contains(other)) {
                     other.side.received(other, kind, ByteBuffer.wrap(message));
+                }
+                boolean wasWritable = isWritable();
+                queuedBytes -= message.length;
+                if (!wasWritable && isWritable()) {
+                    side.drained(this);
                 }
             });
             return true;
@@ -59,7 +70,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
 
         @Override
         public boolean isWritable() {
-            return true;
+            return queuedBytes <= queuedBytesMax / 4;
         }
 
         @Override
@@ -71,6 +82,11 @@ public final class SteppedMemberLinks implements AutoCloseable {
 
     private static LeaderTracker leadership(DataNode node) {
         return Objects.requireNonNull(node.leadership());
+    }
+
+    /** Lets the test fail if a link queues more than this. A link is writable up to a quarter of it. */
+    public void limitQueues(long bytes) {
+        queuedBytesMax = bytes;
     }
 
     /** Adds a follower without a link. */

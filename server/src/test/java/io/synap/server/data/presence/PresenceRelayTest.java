@@ -9,6 +9,8 @@ import io.synap.server.core.limit.FakeHeap;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,14 +21,19 @@ class PresenceRelayTest {
     private static final Bytes ROOM = Bytes.utf8("lobby");
     private static final int GRACE_MILLIS = 5_000;
 
-    private final SteppedMemberLinks cluster = new SteppedMemberLinks();
+    private SteppedMemberLinks cluster = new SteppedMemberLinks();
     private final List<PresenceService> nodes = new ArrayList<>();
     private long now;
 
     @BeforeEach
     void start() {
+        start(3);
+    }
+
+    private void start(int membersMax) {
         for (int i = 0; i < 3; i++) {
-            nodes.add(new PresenceService(new PresenceLimits(GRACE_MILLIS, 3, 10), Clock.systemUTC(), () -> now));
+            nodes.add(new PresenceService(
+                    new PresenceLimits(GRACE_MILLIS, membersMax, 10), Clock.systemUTC(), () -> now));
             PresenceRelay.connect(nodes.getLast(), cluster.add());
         }
         cluster.elect(0);
@@ -86,12 +93,130 @@ class PresenceRelayTest {
     void aLeaderWithAFullHeapRefusesTheJoinsOfOtherNodes() {
         PresenceService.Hold hold = nodes.get(1).join(ROOM, "late", Bytes.EMPTY);
         try (FakeHeap heap = new FakeHeap()) {
-            heap.collected(70, 0);
+            heap.collected(62, 0);
             cluster.deliver();
         }
 
         assertThatThrownBy(hold::confirm).hasMessageContaining("heap");
         assertThat(nodes.getFirst().total()).isZero();
+    }
+
+    /** The errors that have ended a hold, which is closed then. */
+    private List<String> refusals(PresenceService.Hold hold, PresenceService.Hold... others) {
+        List<String> seen = new ArrayList<>();
+        hold.onRefusal(reason -> cluster.loop().execute(() -> {
+            seen.add(reason.code().name());
+            hold.close();
+            List.of(others).forEach(PresenceService.Hold::close);
+        }));
+        return seen;
+    }
+
+    private List<String> refusalsOfAWatcher(int node) {
+        PresenceService.Hold watch = nodes.get(node).watch(ROOM, _ -> {});
+        List<String> seen = refusals(nodes.get(node).observe(ROOM), watch);
+        cluster.deliver();
+        return seen;
+    }
+
+    private static void withHeap(int percent, Runnable action) {
+        try (FakeHeap heap = new FakeHeap()) {
+            heap.collected(percent, 0);
+            action.run();
+        }
+    }
+
+    @Test
+    void aNewLeaderKeepsConfirmedJoinsWithinItsReserve() {
+        List<String> refusals = refusals(join(2, "a"));
+        cluster.elect(1);
+        withHeap(62, () -> cluster.link(0, 2));
+
+        assertThat(nodes.get(1).count(ROOM)).isEqualTo(1);
+        assertThat(refusals).isEmpty();
+    }
+
+    @Test
+    void joinsAndWatchesEndIfANewLeaderHasNoHeapForThem() {
+        List<List<String>> refusals = List.of(refusals(join(2, "a")), refusalsOfAWatcher(0));
+        cluster.elect(1);
+        withHeap(70, () -> cluster.link(0, 2));
+
+        assertThat(refusals).containsOnly(List.of("LIMIT_REACHED"));
+        assertThat(nodes.get(1).total()).isZero();
+        join(2, "later");
+        assertThat(nodes.get(2).count(ROOM)).isEqualTo(1);
+    }
+
+    @Test
+    void aFollowerWithoutHeapForARoomEndsItsSubscriptionsAndMirrorsAllOfItLater() {
+        List<List<String>> refusals = List.of(refusals(join(1, "a")), refusalsOfAWatcher(1));
+        nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
+        withHeap(70, cluster::deliver);
+
+        assertThat(refusals).containsOnly(List.of("LIMIT_REACHED"));
+        assertThat(nodes.get(1).total()).isZero();
+        watch(1);
+        assertThat(nodes.get(1).list(ROOM, null, 9))
+                .extracting(PresentMember::id)
+                .containsExactly("a", "b");
+    }
+
+    @Test
+    void aRoomWithoutAMirrorTakesNoSubscriptionWhileAFormerOneIsOpen() {
+        join(1, "a");
+        nodes.getFirst().join(ROOM, "b", Bytes.EMPTY);
+        withHeap(70, cluster::deliver);
+
+        assertThatThrownBy(() -> nodes.get(1).observe(ROOM)).hasMessageContaining("heap");
+        assertThatThrownBy(() -> nodes.get(1).join(ROOM, "c", Bytes.EMPTY)).hasMessageContaining("heap");
+    }
+
+    @Test
+    void aFollowerWithoutHeapKeepsTheMembersThatItKnows() {
+        join(0, "a");
+        List<String> refusals = refusalsOfAWatcher(1);
+        nodes.getFirst().join(ROOM, "a", Bytes.utf8("{}"));
+        withHeap(70, cluster::deliver);
+
+        assertThat(refusals).isEmpty();
+        assertThat(nodes.get(1).count(ROOM)).isEqualTo(1);
+    }
+
+    @Test
+    void aRoomCanBeLargerThanTheQueueOfALinkAndChangeWhileItIsSent() {
+        cluster.close();
+        cluster = new SteppedMemberLinks();
+        nodes.clear();
+        start(3_000);
+        cluster.limitQueues(1 << 20);
+        PresenceService leader = nodes.getFirst();
+        Bytes info = Bytes.utf8("1".repeat(PresenceLimits.INFO_BYTES_MAX));
+        List<PresenceService.Hold> holds = IntStream.range(1_000, 3_000)
+                .mapToObj(i -> leader.join(ROOM, "m" + i, info))
+                .toList();
+        holds.getFirst().close();
+        holds.getLast().close();
+        now += GRACE_MILLIS;
+
+        nodes.get(1).watch(ROOM, _ -> {});
+        // It runs after the first page is queued.
+        cluster.loop().execute(() -> {
+            leader.sweep();
+            leader.join(ROOM, "a", info);
+            leader.join(ROOM, "z", info);
+        });
+        CompletionStage<Integer> atConfirmation = Objects.requireNonNull(
+                        nodes.get(1).registered())
+                .thenApply(_ -> nodes.get(1).count(ROOM));
+        cluster.deliver();
+
+        assertThat(atConfirmation).isCompletedWithValue(2_000);
+        assertThat(nodes.get(1).list(ROOM, null, 3_000))
+                .extracting(PresentMember::id)
+                .isEqualTo(leader.list(ROOM, null, 3_000).stream()
+                        .map(PresentMember::id)
+                        .toList());
     }
 
     @Test

@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,17 +80,23 @@ class PubSubRelayTest {
     /** A client in the queue group "g" that takes as many messages as it has credit. */
     private final class Worker implements SubscriptionSink {
         final ChannelSubscription subscription;
+        final List<SynapException> ends = new ArrayList<>();
         int credit;
 
         Worker(int member) {
+            this(member, "news", "g");
+            subscription.resume();
+        }
+
+        /** Its client has no confirmation yet. */
+        Worker(int member, String channel, String group) {
             subscription = new ChannelSubscription(
                     new ChannelSubscriptionSource(
                             hubs.get(member), new SlowSubscriberLimits(99, 1 << 20, false), 1, new SplittableRandom(1)),
-                    new ChannelSubscription.Options("worker", List.of("news"), "g", 99, false, false),
+                    new ChannelSubscription.Options("worker", List.of(channel), group, 99, false, false),
                     this,
                     ClientIdentity.OPEN);
             subscription.subscribe();
-            subscription.resume();
         }
 
         @Override
@@ -114,7 +121,7 @@ class PubSubRelayTest {
 
         @Override
         public void end(SynapException reason) {
-            throw new AssertionError(reason);
+            ends.add(reason);
         }
     }
 
@@ -206,10 +213,63 @@ class PubSubRelayTest {
     }
 
     private void deliverToAFullHeap() {
+        withHeap(62, cluster::deliver);
+    }
+
+    private static void withHeap(int percent, Runnable action) {
         try (FakeHeap heap = new FakeHeap()) {
-            heap.collected(70, 0);
-            cluster.deliver();
+            heap.collected(percent, 0);
+            action.run();
         }
+    }
+
+    @Test
+    void aNewLeaderKeepsConfirmedSubscriptionsWithinItsReserve() {
+        Worker worker = new Worker(2);
+        cluster.deliver();
+        cluster.elect(1);
+        withHeap(62, () -> cluster.link(0, 2));
+
+        assertThat(publish(1, "a")).isEqualTo(1);
+        assertThat(worker.ends).isEmpty();
+    }
+
+    @Test
+    void subscriptionsEndIfANewLeaderHasNoHeapForThem() {
+        List<Worker> workers = List.of(new Worker(2), new Worker(2, "news", ""), new Worker(2, "news.*", ""));
+        workers.forEach(each -> each.subscription.resume());
+        Worker unconfirmed = new Worker(2, "news", "");
+        cluster.deliver();
+        cluster.elect(1);
+        withHeap(70, () -> cluster.link(0, 2));
+
+        assertThat(hubs.get(1).subscriptions()).isZero();
+        assertThat(hubs.get(2).subscriptions()).isZero();
+        assertThat(unconfirmed.ends).isEmpty();
+        unconfirmed.subscription.resume();
+        assertThat(Stream.concat(workers.stream(), Stream.of(unconfirmed)))
+                .allSatisfy(
+                        each -> assertThat(each.ends).singleElement().asString().contains("heap"));
+        clock.advance(Duration.ofSeconds(1));
+        Reader later = new Reader(2);
+        cluster.deliver();
+        publish(1, "a");
+        cluster.deliver();
+        assertThat(later.got).containsExactly("a");
+    }
+
+    @Test
+    void aRefusalEndsNoSubscriptionThatTheLeaderHas() {
+        Worker known = new Worker(1);
+        cluster.deliver();
+        Worker sameGroup = new Worker(1);
+        Worker refused = new Worker(1, "news", "other");
+        refused.subscription.resume();
+        withHeap(70, cluster::deliver);
+
+        assertThat(refused.ends).hasSize(1);
+        assertThat(List.of(known.ends, sameGroup.ends)).containsOnly(List.of());
+        assertThat(publish(0, "a")).isEqualTo(1);
     }
 
     @Test

@@ -105,7 +105,7 @@ final class RoomSubscription implements SubscriptionHandle {
     @Override
     public void resume() {
         if (options.presence() != null) {
-            options.presence().resume();
+            options.presence().resume(this::end);
         }
         if (!closed && !turning && !tail.isCaughtUp(this)) {
             catchUp();

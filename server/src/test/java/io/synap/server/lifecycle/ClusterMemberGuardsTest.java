@@ -1,0 +1,94 @@
+package io.synap.server.lifecycle;
+
+import static io.synap.server.lifecycle.InProcessCluster.assertNext;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.synap.server.Eventually;
+import io.synap.server.cluster.sharding.JsonWebSocketClient;
+import io.synap.server.core.limit.FakeHeap;
+import io.synap.server.process.RespClient;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The clients of a follower at the heap limit of a new leader, and with wrong credentials. */
+@Tag("nightly")
+@Timeout(120)
+class ClusterMemberGuardsTest {
+    private static InProcessCluster cluster;
+
+    @BeforeAll
+    static void start(@TempDir Path folder) throws IOException {
+        cluster = new InProcessCluster(folder, "monitor.paths=[/api/v1/kv/*]");
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @AfterEach
+    void closeClients() throws Exception {
+        cluster.closeClients();
+    }
+
+    @Test
+    void subscriptionsEndIfANewLeaderHasNoHeapForThem() throws Exception {
+        String member = cluster.followers().getFirst();
+        cluster.call(cluster.leader(), "stream.create", "{'room':'watched'}");
+        List<JsonWebSocketClient> sockets = List.of(
+                cluster.socketAfter(member, "/ws", "pubsub.subscribe", "{'topics':['news']}"),
+                cluster.socketAfter(member, "/ws", "presence.join", "{'room':'joined','member':'a','watch':false}"),
+                cluster.socketAfter(member, "/ws", "stream.subscribe", "{'room':'watched','presence':true}"));
+        try (RespClient redis = new RespClient(cluster.member(member).respPort(), 10_000);
+                FakeHeap heap = new FakeHeap()) {
+            assertThat(redis.call("AUTH", InProcessCluster.KEY)).isEqualTo("OK");
+            assertThat(redis.call("SUBSCRIBE", "news")).asString().contains("news");
+            heap.collected(70, 0);
+
+            cluster.transferTo(cluster.followers().getLast());
+
+            assertThatThrownBy(redis::receive).isInstanceOf(EOFException.class);
+            for (JsonWebSocketClient each : sockets) {
+                JsonNode event = each.next();
+                // The gap of the failover can come first.
+                assertThat(event.has("code") ? event : each.next()).asString().contains("end", "LIMIT_REACHED", "heap");
+            }
+        }
+        JsonWebSocketClient again = sockets.getLast();
+        InProcessCluster.succeeded(again.ask("stream.subscribe", "{'room':'watched','presence':true}"));
+        cluster.socketAfter(cluster.leader(), "/ws", "presence.join", "{'room':'watched','member':'later'}");
+        assertNext(again, "join", "later");
+    }
+
+    @Test
+    void aRefusedRequestIsNotRecordedForTheLastUserOfAPooledConnection() throws Exception {
+        String member = cluster.followers().getFirst();
+        cluster.request(member, "PUT", "/kv/known", "1").join();
+        assertThat(cluster.request(member, "PUT", "/kv/unknown", "1", "a wrong key")
+                        .join()
+                        .statusCode())
+                .isEqualTo(401);
+
+        Eventually.untilAskingRarely(() -> records().contains("(unmatched)"));
+        List<JsonNode> users = new ObjectMapper().readTree(records()).findValues("user");
+        assertThat(users).hasSize(2).doesNotHaveDuplicates();
+    }
+
+    private static String records() {
+        return cluster.request(cluster.leader(), "GET", "/monitor/requests", "")
+                .join()
+                .body();
+    }
+}
