@@ -4,7 +4,6 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.security.EffectivePermissions;
 import io.synap.server.transport.resp.RespConnection;
 import io.synap.server.transport.resp.RespPushBuffer;
-import io.synap.server.transport.resp.limit.BufferLimitException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,7 +119,7 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     @Override
     public void refusedByLeader() {
         if (!connection.isClosing()) {
-            connection.failed(new BufferLimitException("the heap limit of the leader"));
+            closeAtLimit("the heap limit of the leader");
         }
     }
 

@@ -147,9 +147,13 @@ public abstract class RespPushBuffer {
         if (!tooSlow) {
             tooSlow = true;
             countSlowConsumer();
-            connection.exceeded(
-                    new BufferLimitException("the number of messages that can wait for another event loop"));
+            closeAtLimit("the number of messages that can wait for another event loop");
         }
+    }
+
+    /** Closes the connection, and logs which limit is exceeded. */
+    protected final void closeAtLimit(String limit) {
+        connection.exceeded(new BufferLimitException(limit));
     }
 
     /**
