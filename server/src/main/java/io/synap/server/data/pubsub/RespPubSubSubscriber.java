@@ -115,6 +115,14 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
         }
     }
 
+    /** An error would be taken for the reply of a command. */
+    @Override
+    public void refusedByLeader() {
+        if (!connection.isClosing()) {
+            closeAtLimit("the heap limit of the leader");
+        }
+    }
+
     @Override
     protected void countSlowConsumer() {
         hub.slowConsumer();
