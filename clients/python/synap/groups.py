@@ -1,7 +1,7 @@
 # Generated from aio/groups.py by generate.py. Do not edit.
 """Consumer groups."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from ._caller import Caller
@@ -60,9 +60,17 @@ class Groups(Leases[GroupDelivery]):
         """Returns why an event is a dead letter; `rooms.get` returns the event. Fails with EVENT_NOT_FOUND."""
         return record(DeadEvent, self._call("stream.deadget", room=room, group=group, offset=offset))
 
-    def redrive(self, room: str, group: str, *offsets: int, **filters: int | str) -> Fields:
-        """Delivers dead letters again: those with these offsets, or all that match filters such as `reason`."""
-        return dict(self._call("stream.redrive", room=room, group=group, offsets=offsets or None, **filters))
+    def redrive(
+        self, room: str, group: str, *listed: int, offsets: Iterable[int] | None = None, **filters: int | str
+    ) -> Fields:
+        """Delivers dead letters again: those with these offsets, or else all that match filters such as `reason`.
+
+        Pass a list as `offsets`: an empty one then selects nothing, whereas `*[]` is a call without offsets.
+        """
+        selected = [*listed, *(offsets or ())]
+        if offsets is not None and not selected:
+            return {"results": [], "done": 0, "refused": 0}
+        return dict(self._call("stream.redrive", room=room, group=group, offsets=selected or None, **filters))
 
     def redrive_state(self, room: str, group: str) -> RedriveState:
         return record(RedriveState, self._call("stream.redrive_state", room=room, group=group))

@@ -95,9 +95,16 @@ class Queues(Leases[Delivery]):
         found = self._call("queue.deadget", queue=queue, message_id=message_id)
         return record(DeadLetter, {**found, "payload": bytes_of(found, "payload")})
 
-    def redrive(self, queue: str, *message_ids: str, **filters: int | str) -> Fields:
-        """Publishes dead letters again: those with these ids, or all that match filters such as `reason`."""
-        return dict(self._call("queue.redrive", queue=queue, ids=message_ids or None, **filters))
+    def redrive(self, queue: str, *message_ids: str, ids: Iterable[str] | None = None, **filters: int | str) -> Fields:
+        """Publishes dead letters again: those with these ids, or else all that match filters such as `reason`.
+
+        Pass a list as `ids`: an empty one then selects nothing, whereas `*[]` is a call without ids.
+        """
+        several("ids", ids)
+        selected = [*message_ids, *(ids or ())]
+        if ids is not None and not selected:
+            return {"results": [], "done": 0, "refused": 0}
+        return dict(self._call("queue.redrive", queue=queue, ids=selected or None, **filters))
 
     def redrive_state(self, queue: str) -> RedriveState:
         return record(RedriveState, self._call("queue.redrivestate", queue=queue))

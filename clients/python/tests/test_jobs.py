@@ -64,6 +64,8 @@ class DeadLetterTest(ClientTest):
         self.assertEqual([queues.remove_dead_letters(name), queues.remove_dead_letters(name, "1", "9")], [0, 1])
         with self.fails(RejectedError, "MESSAGE_NOT_FOUND"):
             queues.dead_letter(name, "1")
+        self.assertEqual([queues.redrive(name, ids=ids)["done"] for ids in ([], ["9"])], [0, 0])
+        self.assertEqual(queues.stats(name)["ready"], 0)
         queues.redrive(name, error="no 2")
         until(lambda: not queues.redrive_state(name).active)
         self.assertFalse(queues.stop_redrive(name))
@@ -78,6 +80,8 @@ class DeadLetterTest(ClientTest):
             groups.reject(delivery, error=f"no {delivery.data}")
         letter = groups.dead_letter(room, "g", 1)
         self.assertEqual((letter.offset, letter.reason, letter.last_error), (1, "rejected", "no b"))
+        self.assertEqual([groups.redrive(room, "g", offsets=offsets)["done"] for offsets in ([], [9])], [0, 0])
+        self.assertEqual(len(list(groups.dead_letters(room, "g"))), 3)
         groups.redrive(room, "g", error="no b")
         until(lambda: groups.redrive_state(room, "g").redriven == 1)
         groups.stop_redrive(room, "g")

@@ -1,6 +1,6 @@
 """Consumer groups."""
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
 
 from .._values import Fields, millis, record
@@ -59,9 +59,17 @@ class AsyncGroups(AsyncLeases[GroupDelivery]):
         """Returns why an event is a dead letter; `rooms.get` returns the event. Fails with EVENT_NOT_FOUND."""
         return record(DeadEvent, await self._call("stream.deadget", room=room, group=group, offset=offset))
 
-    async def redrive(self, room: str, group: str, *offsets: int, **filters: int | str) -> Fields:
-        """Delivers dead letters again: those with these offsets, or all that match filters such as `reason`."""
-        return dict(await self._call("stream.redrive", room=room, group=group, offsets=offsets or None, **filters))
+    async def redrive(
+        self, room: str, group: str, *listed: int, offsets: Iterable[int] | None = None, **filters: int | str
+    ) -> Fields:
+        """Delivers dead letters again: those with these offsets, or else all that match filters such as `reason`.
+
+        Pass a list as `offsets`: an empty one then selects nothing, whereas `*[]` is a call without offsets.
+        """
+        selected = [*listed, *(offsets or ())]
+        if offsets is not None and not selected:
+            return {"results": [], "done": 0, "refused": 0}
+        return dict(await self._call("stream.redrive", room=room, group=group, offsets=selected or None, **filters))
 
     async def redrive_state(self, room: str, group: str) -> RedriveState:
         return record(RedriveState, await self._call("stream.redrive_state", room=room, group=group))

@@ -126,9 +126,18 @@ class AsyncQueues(AsyncLeases[Delivery]):
         found = await self._call("queue.deadget", queue=queue, message_id=message_id)
         return record(DeadLetter, {**found, "payload": bytes_of(found, "payload")})
 
-    async def redrive(self, queue: str, *message_ids: str, **filters: int | str) -> Fields:
-        """Publishes dead letters again: those with these ids, or all that match filters such as `reason`."""
-        return dict(await self._call("queue.redrive", queue=queue, ids=message_ids or None, **filters))
+    async def redrive(
+        self, queue: str, *message_ids: str, ids: Iterable[str] | None = None, **filters: int | str
+    ) -> Fields:
+        """Publishes dead letters again: those with these ids, or else all that match filters such as `reason`.
+
+        Pass a list as `ids`: an empty one then selects nothing, whereas `*[]` is a call without ids.
+        """
+        several("ids", ids)
+        selected = [*message_ids, *(ids or ())]
+        if ids is not None and not selected:
+            return {"results": [], "done": 0, "refused": 0}
+        return dict(await self._call("queue.redrive", queue=queue, ids=selected or None, **filters))
 
     async def redrive_state(self, queue: str) -> RedriveState:
         return record(RedriveState, await self._call("queue.redrivestate", queue=queue))
