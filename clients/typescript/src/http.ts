@@ -42,7 +42,7 @@ export async function request<T>(
       const prepared = prepare(server + target, init);
       let sent = !signal.aborted;
       try {
-        const response = await fetch(prepared, { signal });
+        const response = await (writes ? fetchWrite(prepared, init) : fetch(prepared, { signal }));
         if (response.status >= 400) throw await problemOf(response, writes);
         return await read(response);
       } catch (error) {
@@ -60,6 +60,33 @@ export async function request<T>(
     }
   } finally {
     clearTimeout(timer);
+  }
+}
+
+const REDIRECTS_MAX = 20;
+
+/** Follows only redirects that keep the method. `fetch` would turn a POST into a GET, whose success is not the write's. */
+async function fetchWrite(first: Request, init: RequestInit): Promise<Response> {
+  const headers = new Headers(init.headers);
+  let { url } = first;
+  for (let count = 0; ; count++) {
+    const response = await fetch(url, { ...init, headers, redirect: 'manual' });
+    // A browser hides the status and the target of a redirect.
+    if (response.type === 'opaqueredirect') return fetch(url, init);
+    const { status } = response;
+    if (![301, 302, 303, 307, 308].includes(status)) return response;
+    await response.body?.cancel();
+    const location = response.headers.get('location');
+    const next = new URL(location ?? '', url);
+    const keepsMethod = status >= 307 || (status !== 303 && init.method !== 'POST');
+    if (!location || !keepsMethod || !/^https?:$/.test(next.protocol) || count === REDIRECTS_MAX) {
+      const message = `a ${init.method} cannot follow the redirect ${status} to ${next.origin}${next.pathname}`;
+      throw new SynapError('HTTP_ERROR', message, { status, outcomeUnknown: status === 303 });
+    }
+    if (next.origin !== new URL(url).origin) {
+      for (const name of ['authorization', 'proxy-authorization', 'cookie']) headers.delete(name);
+    }
+    url = next.href;
   }
 }
 

@@ -152,7 +152,9 @@ export class Live implements Subscription {
   /** Asks the server to send no further event, and keeps the subscription until its connection ends. */
   pause(): void {
     this.#paused = true;
-    if (this.#name) this.#link.tell('subscription.credit', { subscription: this.#name, credit: 0, replace: true });
+    if (this.#isOpen) this.#link.tell('subscription.credit', { subscription: this.#name, credit: 0, replace: true });
+    // Credit would overtake an opening. Its answer closes a detached subscription.
+    else this.detach();
   }
 
   detach(): void {

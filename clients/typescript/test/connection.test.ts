@@ -4,6 +4,7 @@ import { describe, expect, inject, onTestFinished, test, vi } from 'vitest';
 import { NUMBERED, READS } from '../src/commands.js';
 import { type State, Synap, SynapError } from '../src/index.js';
 import { startProxy } from './proxy.js';
+import { serve } from './receiver.js';
 import { client, failure, limitedKey, name, proxied, range } from './support.js';
 
 describe.each(['websocket', 'http'] as const)('over %s', (transport) => {
@@ -247,4 +248,23 @@ test('a write that the member could not repeat is not repeated', async () => {
   const paused = await failure(synap.command('queue.pause', { queue: name() }));
   expect(paused).toMatchObject({ code: 'LEADER_LOST', outcomeUnknown: true });
   expect(proxy.accepted).toBe(1);
+});
+
+test('a write follows only the redirects that keep its method', async () => {
+  const other = await serve(({ method, headers }, response) => response.end(`${method} ${headers.authorization}`));
+  const url = await serve((request, response) => {
+    const [, status, ...rest] = (request.url ?? '').split('/');
+    if (status === 'end') return void request.pipe(response.setHeader('x-login', request.headers.authorization ?? ''));
+    const location = status === 'loop' ? request.url : rest[0] === 'other' ? other : `/${rest.join('/')}`;
+    response.writeHead(Number(status) || 307, { location }).end();
+  });
+  const synap = client({ url, token: 'key' });
+  for (const route of ['/301/end', '/302/end', '/303/end', '/308/302/end', '/loop']) {
+    expect(await failure(synap.http('POST', route, { body: 1 }))).toMatchObject({ code: 'HTTP_ERROR' });
+  }
+  const kept = await synap.fetch('POST', '/307/308/end', { body: 1 });
+  expect([await kept.text(), kept.headers.get('x-login')]).toEqual(['1', 'Bearer key']);
+  expect(await synap.http('PUT', '/301/end', { body: 1 })).toBe('1');
+  expect(await synap.http('POST', '/307/other')).toBe('POST undefined');
+  expect(await synap.http('GET', '/302/other')).toBe('GET undefined');
 });

@@ -185,6 +185,42 @@ test('a closing worker releases prefetched messages at once, and takes no more',
   expect(await synap.queues.stats(queue)).toMatchObject({ acked: 1 });
 });
 
+test('a worker that closes while its subscription is reopened takes no more', async () => {
+  const [admin, queue, slow, reopening, opened] = [client(), name(), gate(), gate(), gate()];
+  let open: (() => void) | undefined;
+  let openings = 0;
+  // A follower opens a subscription after its read fence, and executes other commands at once.
+  class Fenced extends WebSocket {
+    override send(text: string): void {
+      if (!text.includes('"queue.subscribe"') || ++openings === 1) return super.send(text);
+      const { request_id } = JSON.parse(text) as { request_id: string };
+      this.addEventListener(
+        'message',
+        ({ data }) => String(data).includes(`"request_id":"${request_id}"`) && opened.open(),
+      );
+      open = () => super.send(text);
+      reopening.open();
+    }
+  }
+  const [synap, proxy] = await proxied({ WebSocket: Fenced });
+  await admin.queues.create(queue);
+  await admin.queues.publishAll(queue, [{ payload: 'running' }, { payload: 'prefetched' }]);
+  let calls = 0;
+  const options = { prefetch: 10, graceMs: 600_000, onError: () => {} };
+  const worker = synap.queues.worker(queue, () => (calls++, slow.opened), options);
+  onTestFinished(slow.open);
+  await expect.poll(() => calls).toBe(1);
+  proxy.cut();
+  await reopening.opened;
+  void worker.close();
+  // The second round trip follows all that the closing worker sends.
+  for (const _ of range(2)) await synap.command('auth.me');
+  open?.();
+  await opened.opened;
+  await expect.poll(() => synap.command('subscription.list')).toMatchObject({ subscriptions: [] });
+  await expect.poll(() => admin.queues.stats(queue)).toMatchObject({ inFlight: 0 });
+});
+
 test('a worker waits for its queue, and ends if its login is refused', async () => {
   const [synap, queue] = [client(), name()];
   const seen: string[] = [];
