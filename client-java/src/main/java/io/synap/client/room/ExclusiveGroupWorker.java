@@ -147,9 +147,13 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
             awaitCommits(joined);
             Map<Integer, Long> committed = committed();
             boolean others = place.epoch().isEmpty() && followed != 0 && place.generation() != followed + 1;
-            stop(run -> others || commits.isReset(run.partition(), committed.get(run.partition())), true);
+            Predicate<Integer> isStale = partition -> others || commits.isReset(partition, committed.get(partition));
+            stop(run -> isStale.test(run.partition()), true);
+            all().stream().filter(run -> isStale.test(run.partition())).forEach(PartitionProcessor::abandon);
             stop(run -> !place.has(run.partition()), false);
-            commits.start(place.assignment(), continuing(place));
+            Set<Integer> continuing = continuing(place);
+            continuing.removeIf(isStale);
+            commits.start(place.assignment(), continuing);
             followed = place.generation();
         }
         stop(run -> !isRunning() || run.isOver(), false);
@@ -179,8 +183,8 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
     }
 
     /**
-     * The partitions whose commits stay valid: those that keep their run, and those that are revoked but not released
-     * yet.
+     * The partitions whose commits stay valid unless their offset was reset: those that keep their run, and those that
+     * are revoked but not released yet.
      */
     private synchronized Set<Integer> continuing(MemberAssignment place) {
         Set<Integer> continuing = new HashSet<>(runs.keySet());

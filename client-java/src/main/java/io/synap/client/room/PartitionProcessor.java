@@ -260,6 +260,11 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         return busy == null || (abandoned && deadlineNanos - System.nanoTime() <= 0) || hurried;
     }
 
+    /** The event in progress is not committed. */
+    synchronized void abandon() {
+        abandoned = true;
+    }
+
     synchronized boolean isAbandoned() {
         return abandoned;
     }

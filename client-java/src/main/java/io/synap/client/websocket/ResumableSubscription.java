@@ -155,9 +155,8 @@ final class ResumableSubscription implements Feed {
             missed = state != State.OVER && reason.is(ClientFault.CONNECTION_LOST);
             if (missed) {
                 state = State.WAITING;
-                on = null;
             }
-            again = state != State.OVER && openedBefore && isTransient(reason);
+            again = !missed && state != State.OVER && openedBefore && isTransient(reason);
             if (!again) {
                 // No opening is in flight, so its end needs no close.
                 on = null;

@@ -274,6 +274,42 @@ final class OrderedWorkerTest {
         assertThat(handled).containsExactly("e0", "e1", "e2", "e1", "e2");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theCommitOfARevokedPartitionDoesNotOverwriteAReset(boolean seesRevocationFirst) throws Exception {
+        String group = "reset-revoked-" + seesRevocationFirst;
+        topic(group, 2, 5);
+        CountDownLatch running = new CountDownLatch(2);
+        CountDownLatch go = new CountDownLatch(1);
+        AtomicInteger offsetReads = new AtomicInteger();
+        CallObserver counting = command -> {
+            if (command.name().equals("group.offsets")) {
+                offsetReads.incrementAndGet();
+            }
+            return failure -> {};
+        };
+        Map<String, List<Long>> handled = new ConcurrentHashMap<>();
+        try (SynapClient counted = SynapClient.connect(new ClientOptions()
+                        .endpoint("127.0.0.1:" + server.port())
+                        .observer(counting));
+                Worker _ = counted.rooms().orderedWorker(group).member("a").handle(_ -> {
+                    running.countDown();
+                    go.await();
+                })) {
+            running.await();
+            int before = offsetReads.get();
+            try (Worker _ = other.rooms().orderedWorker(group).member("b").handle(event -> note(handled, event))) {
+                Eventually.until(() -> seesRevocationFirst
+                        ? offsetReads.get() > before
+                        : client.groups().blocking().info(group).members().size() == 2);
+                client.groups().blocking().reset(group, Map.of(0, 3L, 1, 3L));
+                go.countDown();
+                Eventually.until(() -> lag(group) == 0);
+            }
+        }
+        assertThat(handled.values()).containsExactly(List.of(3L, 4L));
+    }
+
     @Test
     void anEventThatCannotBeReadIsPassedOverAndTold() {
         topic("picky", 1, 0);
